@@ -93,7 +93,9 @@ func (k Keeping) putAside(ctx context.Context, server *files) error {
 	})
 	var left []string
 	for i, from := range paths {
-		if !kept[i] {
+		// Files that are alike may have one name here.
+		copied := func(other string) bool { return k.Files[other] == k.Files[from] }
+		if !kept[i] && !slices.ContainsFunc(left, copied) {
 			left = append(left, from)
 		}
 	}

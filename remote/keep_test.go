@@ -35,6 +35,21 @@ func TestWhatIsKeptIsReachedByNobodyElse(t *testing.T) {
 	}
 }
 
+// What a host had before is named by its digest: files that are alike are one there, however many.
+func TestFilesThatAreAlikeAreKeptOnce(t *testing.T) {
+	client, dir := startHost(t, sshd.Options{}).dial(t), t.TempDir()
+	k := keeping(dir, "record")
+	for i := range 20 {
+		file := fmt.Sprintf("%s/%d.conf", dir, i)
+		must(t, os.WriteFile(file, []byte("alike"), 0o644))
+		k.Files[file] = "digest"
+	}
+	must(t, client.Keep(t.Context(), k))
+	if got := tree(t, dir)["kept/one/digest"]; got != "-rw------- alike" {
+		t.Errorf("kept is %q", got)
+	}
+}
+
 // Who watches a file hears of another in its place when the inode is gone. Nobody watches an executable, and that costs no bytes.
 func TestOnlyLargeFilesKeepTheirInode(t *testing.T) {
 	client, dir := startHost(t, sshd.Options{}).dial(t), t.TempDir()
