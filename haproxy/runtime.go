@@ -6,6 +6,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"slices"
 	"strconv"
@@ -153,22 +154,25 @@ func (r Runtime) confirm(ctx context.Context, server string, drained bool) error
 	return nil
 }
 
-// Leave waits until no client of a drained server is left, but not for ever: some hold their connection for hours, and the
-// server says goodbye to them when it stops.
+// Leave waits until no client of a drained server is left, or no further one leaves: some hold their connection for hours, and the server says
+// goodbye to them when it stops.
 func (r Runtime) Leave(ctx context.Context, server string) error {
-	patience, cancel := context.WithTimeout(ctx, LeaveTime)
-	defer cancel()
-	for {
+	began := time.Now()
+	for left, since := math.MaxInt, began; time.Since(since) < LeaveTime && time.Since(began) < longestLeave; {
 		open, err := r.Sessions(ctx, server)
 		if err != nil || open == 0 {
 			return err
 		}
+		if open < left {
+			left, since = open, time.Now()
+		}
 		select {
-		case <-patience.Done():
+		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(leavePoll):
 		}
 	}
+	return nil
 }
 
 // Sessions is how many connections of clients lead to a server right now.

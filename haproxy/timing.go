@@ -38,11 +38,13 @@ func ShortestDetection() time.Duration {
 // checkConnect bounds a check's connection, TLS handshake included: HAProxy takes the smaller of the two.
 const checkConnect = min(connectTimeout, checkInterval)
 
-// LeaveTime is how long the clients of a drained server have to leave before it is told to stop: API servers send them away one
-// request in fifty (GOAWAY), and go on with that for as long as they serve after being told. So of those that ask once a second or
-// more, few are left; in 8 seconds in all one in fifty of those that ask 25 times would be. Clients that only watch stay to the end,
-// whatever one waits.
+// LeaveTime is for how long no client of a drained server may have left before it is told to stop. API servers send clients away one request in
+// fifty (GOAWAY), and go on with that for as long as they serve after being told: of those that ask ten times a second one in eight is still there
+// after this time, and whoever leaves gives the others as much again. Clients that only watch stay to the end, whatever one waits.
 const LeaveTime = 10 * time.Second
+
+// longestLeave is how long they have in all, where there are many.
+const longestLeave = 30 * time.Second
 
 // leavePoll is how often it is looked whether any are left.
 const leavePoll = 250 * time.Millisecond
