@@ -40,10 +40,15 @@ const (
 	// RestartForIssuer: the component looks again on its own within minutes. For a renewal that is soon enough; a certificate of
 	// another authority has to be shown before the old one is trusted no longer, so its issuer is part of the unit's inputs.
 	RestartForIssuer Effect = "restart-for-issuer"
+	// RestartForTrust: the same of a trust bundle. An authority that is added has to be trusted before anybody shows a certificate of it, so the
+	// newest one is part of the unit's inputs; one that is gone is trusted for some minutes more.
+	RestartForTrust Effect = "restart-for-trust"
 	// Reload: read again on systemctl reload.
 	Reload Effect = "reload"
 	// HotAfterPoll: the component looks again on its own within minutes.
 	HotAfterPoll Effect = "hot-after-poll"
+	// HotWhenDialing: read when the component dials next. One that keeps its connections is made to.
+	HotWhenDialing Effect = "hot-when-dialing"
 	// Hot: read at each handshake or by a file watch.
 	Hot Effect = "hot"
 )

@@ -130,40 +130,64 @@ func (s Service) Definition() ([]byte, error) {
 	return io.ReadAll(unit.Serialize(s.options(live, s.Version)))
 }
 
+// certificates is those of a file, of which there is one at least.
+func certificates(c Content) ([]*x509.Certificate, error) {
+	data, err := ReadAll(c)
+	if err != nil {
+		return nil, err
+	}
+	var der []byte
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		der = append(der, block.Bytes...)
+	}
+	certs, err := x509.ParseCertificates(der)
+	if err == nil && len(certs) == 0 {
+		err = errors.New("it holds no certificate")
+	}
+	return certs, err
+}
+
 // issuer is the key that has signed the first certificate of a file, as that names it (RFC 5280, 4.2.1.1): two generations of an
 // authority have one name.
 func issuer(c Content) (string, error) {
-	data, err := ReadAll(c)
+	certs, err := certificates(c)
 	if err != nil {
 		return "", err
 	}
-	block, _ := pem.Decode(data)
-	if block == nil {
-		return "", errors.New("it holds no certificate")
-	}
-	cert, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("%X", cert.AuthorityKeyId), nil
+	return fmt.Sprintf("%X", certs[0].AuthorityKeyId), nil
 }
 
-// Inputs hashes a unit's definition together with every file it reads only at start, and with who issued the certificates that it
-// has to show anew when that changes.
-func Inputs(unitName string, definition []byte, files []File, reads []Read) (string, error) {
-	inputOf := map[string]func(Content) (string, error){}
+// newest is the last certificate of a trust bundle: authorities stand there in the order in which they sign.
+func newest(c Content) (string, error) {
+	certs, err := certificates(c)
+	if err != nil {
+		return "", err
+	}
+	return Digest(certs[len(certs)-1].Raw), nil
+}
+
+// inputs is what of a file is part of a unit's inputs, by what a change of it needs; the rest is none.
+var inputs = map[Effect]func(Content) (string, error){Restart: Content.SHA256, RestartForIssuer: issuer, RestartForTrust: newest}
+
+// AtStart is the files of which a unit's inputs hold something, by their path, each with what a change of it needs. Of certificates it is not
+// more than who has signed them, or is trusted anew; a key changes with its certificate.
+func AtStart(unitName string, reads []Read) map[string]Effect {
+	effects := map[string]Effect{}
 	for _, r := range reads {
-		switch {
-		case r.Unit != unitName:
-		case r.Effect == Restart:
-			inputOf[r.Path] = Content.SHA256
-		case r.Effect == RestartForIssuer && path.Ext(r.Path) == ".crt":
-			inputOf[r.Path] = issuer
+		counts := r.Effect == Restart || inputs[r.Effect] != nil && path.Ext(r.Path) == ".crt"
+		if r.Unit == unitName && counts && effects[r.Path] != Restart {
+			effects[r.Path] = r.Effect
 		}
 	}
+	return effects
+}
+
+// Inputs hashes a unit's definition together with what it has to know anew of files when that changes.
+func Inputs(unitName string, definition []byte, files []File, reads []Read) (string, error) {
+	effects := AtStart(unitName, reads)
 	lines := []string{Digest(definition)}
 	for _, f := range files {
-		of := inputOf[f.Path]
+		of := inputs[effects[f.Path]]
 		if of == nil || f.IsDir() {
 			continue
 		}

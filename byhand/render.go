@@ -158,40 +158,35 @@ func (o outline) lent(spec *cluster.Spec) []artifact.File {
 	return files
 }
 
-// readAtStart prints the digest and the path of each file that the unit reads only at start.
+// inputs prints what of a local file is part of a unit's inputs, by what a change of it needs: its digest, who has signed it, or the digest of its last
+// certificate.
+var inputs = map[artifact.Effect]string{
+	artifact.Restart:          `sha256sum <%s | cut -c-64`,
+	artifact.RestartForIssuer: `openssl x509 -in %s -noout -ext authorityKeyIdentifier | tail -n 1 | tr -dc 0-9A-F`,
+	artifact.RestartForTrust:  `tac %s | sed '/BEGIN/q' | tac | openssl x509 -outform DER | sha256sum | cut -c-64`,
+}
+
+// readAtStart prints what is part of the unit's inputs of each file, and the file's path.
 func (o outline) readAtStart(spec *cluster.Spec, s artifact.Service) []string {
-	sum := func(local, there string) string {
-		return `echo "$(sha256sum <` + quote(local) + ` | cut -c-64) ` + there + `"`
-	}
-	issuer := func(local, there string) string {
-		return `echo "$(openssl x509 -in ` + quote(local) + ` -noout -ext authorityKeyIdentifier | tail -n 1 | tr -dc 0-9A-F) ` + there + `"`
-	}
-	atStart, forIssuer := map[string]bool{}, map[string]bool{}
-	for _, r := range o.Reads(spec, o.node) {
-		if r.Unit == s.Name {
-			atStart[r.Path] = atStart[r.Path] || r.Effect == artifact.Restart
-			forIssuer[r.Path] = r.Effect == artifact.RestartForIssuer && path.Ext(r.Path) == ".crt"
-		}
+	atStart := artifact.AtStart(s.Name, o.Reads(spec, o.node))
+	input := func(local, there string) string {
+		return `echo "$(` + fmt.Sprintf(inputs[atStart[there]], quote(local)) + `) ` + there + `"`
 	}
 	var out []string
 	for _, f := range o.files {
-		switch {
-		case f.IsDir():
-		case atStart[f.Path]:
-			out = append(out, sum(local(o.node, f), f.Path))
-		case forIssuer[f.Path]:
-			out = append(out, issuer(local(o.node, f), f.Path))
+		if atStart[f.Path] != "" && !f.IsDir() {
+			out = append(out, input(local(o.node, f), f.Path))
 		}
 	}
 	for _, f := range o.lent(spec) {
-		if atStart[f.Path] {
-			out = append(out, sum(f.Source, f.Path))
+		if atStart[f.Path] != "" {
+			out = append(out, input(f.Source, f.Path))
 		}
 	}
 	for _, b := range o.binaries {
-		if there := binaries.Path(b); atStart[there] {
+		if there := binaries.Path(b); atStart[there] != "" {
 			file := path.Join(spec.Binaries.Dir, b)
-			out = append(out, "[ ! -e "+quote(file)+" ] || "+sum(file, there))
+			out = append(out, "[ ! -e "+quote(file)+" ] || "+input(file, there))
 		}
 	}
 	return out

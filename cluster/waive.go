@@ -71,7 +71,7 @@ func Waivers() []Waiver {
 		{WaiveKnownEncryptionKeys, "hosts that run on another encryption key: what it has encrypted cannot be read any more"},
 		{WaiveSameRoot, "a next authority below the root of the old one: who has the key of the old one is let in after the rotation, too"},
 		{WaiveOldRoots, "pods that have read the old authority at their start, when a rotation is to forget it"},
-		{WaiveOldKubeconfigs, "kubeconfigs of people on hosts that are of the old authority, when a rotation is to forget it"},
+		{WaiveOldKubeconfigs, "kubeconfigs of people on hosts that a rotation is about to cut off: of the old authority, or without the next one"},
 		// What verify asks of a cluster that runs: what it does, never who is who in it.
 		{"balancer", "load balancers that do not find every API server"},
 		{"endpoint", "an endpoint that does not answer everywhere"},

@@ -1,11 +1,11 @@
 package controlplane
 
 import (
-	"slices"
 	"strings"
 
 	"hardway/artifact"
 	"hardway/cluster"
+	"hardway/kubeconfig"
 	"hardway/pki"
 )
 
@@ -71,20 +71,11 @@ func tokens(spec *cluster.Spec) []setting {
 
 func kubeletClient(spec *cluster.Spec) []setting {
 	out := []setting{
-		file("kubelet-certificate-authority", bundle(), artifact.VerifiesServers, kubeletUnit, artifact.Restart),
+		file("kubelet-certificate-authority", bundle(), artifact.VerifiesServers, kubeletUnit, kubeconfig.TrustEffect(spec)),
 		plain("kubelet-preferred-address-types", "InternalIP,Hostname,InternalDNS,ExternalIP,ExternalDNS"),
 	}
 	return append(out, pair("kubelet-client-certificate", "kubelet-client-key", "apiserver-kubelet-client",
-		artifact.PresentsAsClient, kubeletUnit, kubeletClientEffect(spec))...)
-}
-
-// kubeletClientEffect: when an authority is rotated, every API server has been restarted before the first node trusts the old one
-// no longer, and shows its new certificate. Not so where masters are nodes themselves.
-func kubeletClientEffect(spec *cluster.Spec) artifact.Effect {
-	if slices.ContainsFunc(spec.With(cluster.RoleControlPlane), func(n cluster.Node) bool { return spec.RunsKubelet(&n) }) {
-		return artifact.RestartForIssuer
-	}
-	return artifact.HotAfterPoll
+		artifact.PresentsAsClient, kubeletUnit, artifact.HotWhenDialing)...)
 }
 
 // aggregation is how an API server passes requests of others on, to extension API servers and to its own kind, and whom

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"time"
 
@@ -36,16 +37,7 @@ const (
 func AskSelf(ctx context.Context, node cluster.Node, config *tls.Config, dial DialFunc) (Self, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*healthTimeout)
 	defer cancel()
-	at := Ready(node)
-	config = config.Clone()
-	config.ServerName = at.ServerName
-	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: dial}
-	defer transport.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+at.Address+"/metrics", nil)
-	if err != nil {
-		return Self{}, err
-	}
-	response, err := transport.RoundTrip(request)
+	response, err := ask(ctx, node, config, dial, "/metrics", nil)
 	if err != nil {
 		return Self{}, fmt.Errorf("%s: its API server gives no metrics: %w", node.Name, err)
 	}
@@ -59,6 +51,20 @@ func AskSelf(ctx context.Context, node cluster.Node, config *tls.Config, dial Di
 	}
 	self.Now, err = http.ParseTime(response.Header.Get("Date"))
 	return self, err
+}
+
+// ask sends one request to the API server of a master, over a connection of its own.
+func ask(ctx context.Context, node cluster.Node, config *tls.Config, dial DialFunc, path string, header http.Header) (*http.Response, error) {
+	at := Ready(node)
+	config = config.Clone()
+	config.ServerName = at.ServerName
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+at.Address+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(request.Header, header)
+	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: dial}
+	return transport.RoundTrip(request)
 }
 
 func readSelf(text io.Reader) (Self, error) {

@@ -103,7 +103,7 @@ func TestWhoVerifiesServersKnowsWhenItDoesByAnotherBundle(t *testing.T) {
 	for _, v := range versions() {
 		m.spec.Kubernetes.Version = v
 		for _, r := range Reads(m.spec, m.node) {
-			if r.Use == artifact.VerifiesServers && r.Effect != artifact.Restart {
+			if r.Use == artifact.VerifiesServers && r.Effect != artifact.Restart && r.Effect != artifact.RestartForTrust {
 				t.Errorf("%s: %+v", v, r)
 			}
 		}

@@ -72,7 +72,9 @@ func TestWhatMakesAUnitStale(t *testing.T) {
 		"the service-account key":       {"v1.36.3", grow("sa.key"), APIServerUnit + " " + ControllerManagerUnit},
 		"etcd's bundle":                 {"v1.36.3", grow("etcd-ca-bundle.crt"), APIServerUnit},
 		"the front proxy's bundle":      {"v1.36.3", grow("front-proxy-ca-bundle.crt"), ""},
-		"the bundle":                    {"v1.36.3", grow("ca-bundle.crt"), APIServerUnit + " " + ControllerManagerUnit + " " + SchedulerUnit},
+		"the bundle's text":             {"v1.36.3", grow("ca-bundle.crt"), ControllerManagerUnit},
+		"the text before 1.36":          {"v1.35.4", grow("ca-bundle.crt"), APIServerUnit + " " + ControllerManagerUnit + " " + SchedulerUnit},
+		"who is trusted":                {"v1.36.3", join("ca-bundle.crt", "etcd-ca-bundle.crt"), APIServerUnit + " " + ControllerManagerUnit + " " + SchedulerUnit},
 		"the service range":             {"v1.36.3", func(_ *testing.T, m *master) { m.spec.Network.ServiceCIDR[0] = "10.33.0.0/24" }, APIServerUnit + " " + ControllerManagerUnit},
 		"the version":                   {"v1.36.3", func(_ *testing.T, m *master) { m.spec.Kubernetes.Version = "v1.36.4" }, APIServerUnit + " " + ControllerManagerUnit + " " + SchedulerUnit},
 		"an executable":                 {"v1.36.3", grow("../bin/kube-scheduler"), SchedulerUnit},
@@ -138,16 +140,30 @@ func reissue(name string) func(*testing.T, *master) {
 
 // grow adds an empty line to a file of the PKI: the same meaning, other bytes.
 func grow(file string) func(*testing.T, *master) {
+	return func(t *testing.T, m *master) { add(t, m, file, []byte("\n")) }
+}
+
+// join adds one file of the PKI to another.
+func join(file, other string) func(*testing.T, *master) {
 	return func(t *testing.T, m *master) {
-		f, err := os.OpenFile(m.store.WorkDir().Path("pki", file), os.O_APPEND|os.O_WRONLY, 0)
-		if err == nil {
-			_, err = f.WriteString("\n")
-		}
+		text, err := os.ReadFile(m.store.WorkDir().Path("pki", other))
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.Close()
+		add(t, m, file, text)
 	}
+}
+
+func add(t *testing.T, m *master, file string, text []byte) {
+	t.Helper()
+	f, err := os.OpenFile(m.store.WorkDir().Path("pki", file), os.O_APPEND|os.O_WRONLY, 0)
+	if err == nil {
+		_, err = f.Write(text)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.Close()
 }
 
 func TestSameInputSameBytes(t *testing.T) {

@@ -10,9 +10,11 @@ import (
 // systemDeployment is an addon: one container, which is among the last to be evicted, may run on masters, and has its
 // replicas on different nodes where there are several.
 func systemDeployment(name string, app map[string]string, replicas int32, container core.Container) *apps.Deployment {
+	// Where there is one pod only, the next one is ready before that goes.
+	away := min(replicas-1, 1)
 	return &apps.Deployment{ObjectMeta: system(name, app), Spec: apps.DeploymentSpec{
 		Replicas: &replicas,
-		Strategy: apps.DeploymentStrategy{Type: apps.RollingUpdateDeploymentStrategyType, RollingUpdate: &apps.RollingUpdateDeployment{MaxUnavailable: new(intstr.FromInt32(1))}},
+		Strategy: apps.DeploymentStrategy{Type: apps.RollingUpdateDeploymentStrategyType, RollingUpdate: &apps.RollingUpdateDeployment{MaxUnavailable: new(intstr.FromInt32(away))}},
 		Selector: &meta.LabelSelector{MatchLabels: app},
 		Template: core.PodTemplateSpec{ObjectMeta: meta.ObjectMeta{Labels: app}, Spec: core.PodSpec{
 			ServiceAccountName: name,

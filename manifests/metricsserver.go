@@ -85,10 +85,12 @@ func metricsContainer(image string) core.Container {
 			"--tls-cert-file=" + pki.Cert(servingDir, "tls"), "--tls-private-key-file=" + pki.Key(servingDir, "tls"), "--secure-port=10250", "--kubelet-preferred-address-types=InternalIP",
 			"--kubelet-use-node-status-port", "--metric-resolution=15s", "--kubelet-certificate-authority=" + kubeRoot,
 		},
-		Resources:       resources("100m", "200Mi", ""),
-		Ports:           []core.ContainerPort{{Name: "https", ContainerPort: 10250, Protocol: core.ProtocolTCP}},
-		LivenessProbe:   probe("/livez", "https", core.URISchemeHTTPS, 0, 3),
-		ReadinessProbe:  probe("/readyz", "https", core.URISchemeHTTPS, 20, 3),
+		Resources:      resources("100m", "200Mi", ""),
+		Ports:          []core.ContainerPort{{Name: "https", ContainerPort: 10250, Protocol: core.ProtocolTCP}},
+		LivenessProbe:  probe("/livez", "https", core.URISchemeHTTPS, 0, 3),
+		ReadinessProbe: probe("/readyz", "https", core.URISchemeHTTPS, 20, 3),
+		// API servers send it requests until they have heard that it goes.
+		Lifecycle:       &core.Lifecycle{PreStop: &core.LifecycleHandler{Sleep: &core.SleepAction{Seconds: 5}}},
 		SecurityContext: confined(core.SecurityContext{RunAsNonRoot: new(true), RunAsUser: new(int64(metricsUser))}),
 		VolumeMounts:    []core.VolumeMount{{Name: "serving", MountPath: servingDir, ReadOnly: true}},
 	}

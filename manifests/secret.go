@@ -26,6 +26,17 @@ func (s Set) Certificates(spec *cluster.Spec) []pki.Request {
 	return slices.DeleteFunc(pki.Catalogue(spec), func(r pki.Request) bool { return r.Secret == (pki.Secret{}) || !slices.Contains(s.leaves, r.Name) })
 }
 
+// Certificates is that of every set that the spec wants.
+func Certificates(spec *cluster.Spec) []pki.Request {
+	var out []pki.Request
+	for _, set := range Sets {
+		if set.Wanted(spec) {
+			out = append(out, set.Certificates(spec)...)
+		}
+	}
+	return out
+}
+
 // Secrets is the set's certificates as they are applied, before its other objects: what mounts one waits for it. An error
 // names what is missing in pki/, and the command that makes it.
 func (s Set) Secrets(spec *cluster.Spec, store *pki.Store) ([]Object, error) {
@@ -74,17 +85,12 @@ type Given struct {
 // From reads what is given from pki/. An error names what is missing there, and the command that makes it.
 func From(spec *cluster.Spec, store *pki.Store) (Given, error) {
 	given := Given{Marks: map[string]string{}}
-	for _, set := range Sets {
-		if !set.Wanted(spec) {
-			continue
+	for _, r := range Certificates(spec) {
+		pair, err := store.Client(r.ID())
+		if err != nil {
+			return Given{}, err
 		}
-		for _, r := range set.Certificates(spec) {
-			pair, err := store.Client(r.ID())
-			if err != nil {
-				return Given{}, err
-			}
-			given.Trust, given.Marks[r.Name] = pair.Bundle, artifact.Digest(pair.Cert)[:MarkLength]
-		}
+		given.Trust, given.Marks[r.Name] = pair.Bundle, artifact.Digest(pair.Cert)[:MarkLength]
 	}
 	return given, nil
 }

@@ -1,11 +1,8 @@
 package pki
 
 import (
-	"bytes"
-	"cmp"
 	"crypto"
 	"crypto/x509"
-	"maps"
 	"slices"
 	"time"
 
@@ -30,9 +27,10 @@ type Authority struct {
 	clusterSigners map[string]*Pair
 }
 
-// accepted is what Trust is to be.
+// accepted is what Trust is to be: generations in the order in which they sign, each with what is below it. So the bundle has the same bytes before
+// and after the next one has become the one that signs, and its last certificate is another one where somebody new is trusted.
 func (a Authority) accepted() []*x509.Certificate {
-	return trust(append([]*Pair{a.Signer, a.Next, a.Retired}, slices.Collect(maps.Values(a.clusterSigners))...)...)
+	return trust(a.Retired, a.clusterSigners[retired], a.Signer, a.clusterSigners[current], a.Next, a.clusterSigners[next])
 }
 
 // Pair is an authority's certificate and key of one generation.
@@ -174,19 +172,15 @@ func (s *Store) readCertificates(file string) ([]*x509.Certificate, error) {
 	return certs, nil
 }
 
-// trust is every certificate of the generations, each once. The oldest stands first, and what is below another after that: so the
-// bundle has the same bytes before and after the next one has become the one that signs, and nobody has to read it again.
-func trust(generations ...*Pair) []*x509.Certificate {
+// trust is every certificate of these, each once.
+func trust(pairs ...*Pair) []*x509.Certificate {
 	var certs []*x509.Certificate
-	seen := map[string]bool{}
-	generations = slices.DeleteFunc(generations, func(p *Pair) bool { return p == nil })
-	slices.SortFunc(generations, func(a, b *Pair) int {
-		return cmp.Or(a.Cert().NotBefore.Compare(b.Cert().NotBefore), cmp.Compare(len(a.Chain), len(b.Chain)), bytes.Compare(a.Cert().Raw, b.Cert().Raw))
-	})
-	for _, pair := range generations {
-		for _, c := range pair.Chain {
-			if !seen[string(c.Raw)] {
-				seen[string(c.Raw)] = true
+	for _, pair := range pairs {
+		if pair == nil {
+			continue
+		}
+		for _, c := range slices.Backward(pair.Chain) { // what it signs with comes last, below others
+			if !slices.ContainsFunc(certs, c.Equal) {
 				certs = append(certs, c)
 			}
 		}

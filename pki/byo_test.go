@@ -43,7 +43,7 @@ func TestBroughtIntermediateSignsBeforeItsRoot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"CN=Issuing", "CN=Policy", "CN=Corp Root"}, subjects(bundle)); diff != "" {
+	if diff := cmp.Diff([]string{"CN=Corp Root", "CN=Policy", "CN=Issuing"}, subjects(bundle)); diff != "" {
 		t.Errorf("the bundle (-want +have):\n%s", diff)
 	}
 	if signer := hostCertificates(t, s, "kmaster1", "controlplane", "/etc/kubernetes/pki/ca.crt"); !cmp.Equal(subjects(signer), []string{"CN=Issuing"}) {

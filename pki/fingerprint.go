@@ -58,6 +58,40 @@ func (s *Store) Promoted(name string) (now, before string, err error) {
 	return found[0], found[1], nil
 }
 
+// Signers is the certificate with which an authority signs now, and that with which it will; nil where there is none.
+func (s *Store) Signers(name string) (now, then *x509.Certificate, err error) {
+	var found [2]*x509.Certificate
+	for i, generation := range []string{current, next} {
+		certs, err := s.readCertificates(generationsOf(name).files(generation)[0])
+		if err != nil {
+			return nil, nil, err
+		}
+		if len(certs) > 0 {
+			found[i] = certs[0]
+		}
+	}
+	return found[0], found[1], nil
+}
+
+// Following is the fingerprint of what is to make things next; empty where there is none.
+func (s *Store) Following(name string) (string, error) {
+	_, then, err := s.Signers(name)
+	if then == nil || err != nil {
+		return "", err
+	}
+	return artifact.Digest(then.RawSubjectPublicKeyInfo), nil
+}
+
+// Covers reports whether who trusts a bundle believes what an authority signs.
+func Covers(bundle []byte, authority *x509.Certificate) bool {
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(bundle) {
+		return false
+	}
+	_, err := authority.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	return err == nil
+}
+
 // IssuerOf is the fingerprint of the certificate in any of the bundles that has signed a leaf; empty where none has.
 func IssuerOf(leaf []byte, bundles ...[]byte) string {
 	certs, err := parseCertificates(leaf)

@@ -182,7 +182,7 @@ func (s *Store) nextAuthority(row AuthorityRow, now time.Time) ([]artifact.Local
 		return nil, missing(row.CertFile(), row.Group)
 	}
 	if len(a.Signer.Chain) > 1 || a.Signer.Key == nil {
-		return nil, problem(row.certFile(next), fmt.Sprintf("put the next one there, with its chain up to the root, and its key into %s (docs/rotation.md says how one is made); then run the same command again", row.keyFile(next)),
+		return nil, problem(row.certFile(next), fmt.Sprintf("put the next one there, with its chain up to the root, and its key into %s unless that stays elsewhere (docs/rotation.md says how one is made); then run the same command again", row.keyFile(next)),
 			"the %s authority is no root that was made here, so hardway cannot make the next one", row.Name)
 	}
 	pair, err := newAuthority(s.spec.PKI, row, windowOf(now, s.spec.PKI.Validity.CA.Duration), nil)

@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"bytes"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -186,11 +185,17 @@ func (p *planner) decideBundle(a *planned) error {
 	case strangers(have, a.Trust):
 		return problem(a.row.CertFile(), fmt.Sprintf("keep the certificate that was there as %s, so that it stays trusted; to start over, move %s away",
 			a.row.certFile(retired), d.File), "it is another authority than the one in %s, which would be trusted no longer", d.File)
-	case a.fresh || a.extended || !bytes.Equal(have, encodeCertificates(a.Trust...)):
+	case a.fresh || a.extended || !holds(have, a.Trust):
 		d.Action, d.Reason = Write, "the accepted certificates have changed"
 	}
 	p.decisions = append(p.decisions, d)
 	return nil
+}
+
+// holds reports whether a bundle is these certificates, in whatever order: another one alone is not worth a delivery.
+func holds(bundle []byte, accepted []*x509.Certificate) bool {
+	have, err := parseCertificates(bundle)
+	return err == nil && len(have) == len(accepted) && !slices.ContainsFunc(have, func(c *x509.Certificate) bool { return !slices.ContainsFunc(accepted, c.Equal) })
 }
 
 // strangers reports whether a bundle holds certificates, and none whose key is still to be accepted. One that was renewed with its key is

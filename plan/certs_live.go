@@ -46,24 +46,19 @@ func (e *Env) certificatesOfAddOns(ctx context.Context) ([]pki.Certificate, erro
 		return nil, nil
 	}
 	var rows []pki.Certificate
-	for _, set := range manifests.Sets {
-		if !set.Wanted(e.Spec) {
-			continue
+	for _, r := range manifests.Certificates(e.Spec) {
+		text, err := client.Certificate(ctx, r.Secret)
+		if err != nil {
+			return rows, err
 		}
-		for _, r := range set.Certificates(e.Spec) {
-			text, err := client.Certificate(ctx, r.Secret)
-			if err != nil {
-				return rows, err
-			}
-			if text == nil {
-				continue // `apply manifests` brings it with all else
-			}
-			held, err := leafIn(text)
-			if err != nil {
-				return rows, fmt.Errorf("%s: %w", r.Secret, err)
-			}
-			rows = append(rows, e.store().Judge(pki.Sighting{ID: r.ID(), Where: r.Secret.String(), Cert: held}, e.Now()))
+		if text == nil {
+			continue // `apply manifests` brings it with all else
 		}
+		held, err := leafIn(text)
+		if err != nil {
+			return rows, fmt.Errorf("%s: %w", r.Secret, err)
+		}
+		rows = append(rows, e.store().Judge(pki.Sighting{ID: r.ID(), Where: r.Secret.String(), Cert: held}, e.Now()))
 	}
 	return rows, nil
 }

@@ -173,12 +173,18 @@ func (e *Env) bring(ctx context.Context, total *Report, compared bool) error {
 	if err == nil {
 		err = e.deliver(ctx, total, []string{applyAll})
 	}
+	if err == nil {
+		e.meetKubelets(ctx)
+	}
 	for _, s := range []Step{e.copyRenewed(), e.applyRenewed()} {
 		if err == nil {
 			var report Report
 			report, err = e.Execute(ctx, s, false)
 			total.Changes, total.Problems = append(total.Changes, report.Changes...), append(total.Problems, report.Problems...)
 		}
+	}
+	if err == nil {
+		err = e.awaitAddOns(ctx)
 	}
 	return err
 }

@@ -2,13 +2,18 @@ package plan
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
 	"testing"
 
+	"hardway/kubeconfig"
+	"hardway/pki"
 	"hardway/remote"
+	"hardway/test/sample"
 )
 
 // house is a host on which people have files.
@@ -36,7 +41,7 @@ func (h house) ReadFile(_ context.Context, path string) ([]byte, error) {
 
 // An authority is not forgotten under people who still show its certificates, whichever of their contexts that is in.
 func TestPeoplesOldKubeconfigsAreFound(t *testing.T) {
-	kubeconfig := func(users ...string) string {
+	written := func(users ...string) string {
 		text := "apiVersion: v1\nkind: Config\nusers:\n"
 		for _, u := range users {
 			name, cert, _ := strings.Cut(u, ":")
@@ -45,17 +50,46 @@ func TestPeoplesOldKubeconfigsAreFound(t *testing.T) {
 		return text
 	}
 	host := house{people: []string{"anna", "ben", "carla"}, files: map[string]string{
-		"/root/.kube/config":         kubeconfig("admin:new"),
-		"/etc/kubernetes/admin.conf": kubeconfig("kubernetes-admin:old"),
-		"/home/anna/.kube/config":    kubeconfig("elsewhere:of another cluster", "anna:old"),
+		"/root/.kube/config":         written("admin:new"),
+		"/etc/kubernetes/admin.conf": written("kubernetes-admin:old"),
+		"/home/anna/.kube/config":    written("elsewhere:of another cluster", "anna:old"),
 		"/home/carla/.kube/config":   "no kubeconfig",
 	}}
 	var got []string
-	for _, p := range shownStill(t.Context(), host, func(cert []byte) bool { return string(cert) == "old" }) {
-		user := strings.Split(p.Message, `"`)[1]
-		got = append(got, p.Host+p.Subject+" "+user)
+	for _, p := range unfitOn(t.Context(), host, func(data []byte) (against []string) {
+		for _, shown := range kubeconfig.CertificatesIn(data) {
+			if string(shown.PEM) == "old" {
+				against = append(against, shown.Name)
+			}
+		}
+		return against
+	}) {
+		got = append(got, p.Host+p.Subject+" "+p.Message)
 	}
 	if want := "kmaster1/etc/kubernetes/admin.conf kubernetes-admin, kmaster1/home/anna/.kube/config anna"; strings.Join(got, ", ") != want {
 		t.Errorf("found %q\nwant  %q", strings.Join(got, ", "), want)
+	}
+}
+
+// Servers do not show certificates of an authority that somebody's kubeconfig does not know. One of another cluster is not theirs.
+func TestPeoplesShortBundlesAreFound(t *testing.T) {
+	authority := func() (string, *x509.Certificate) {
+		store := sample.PKI(t, sample.Spec(t))
+		bundle, err := store.Bundle(pki.Kubernetes)
+		signer, _, unread := store.Signers(pki.Kubernetes)
+		if err := errors.Join(err, unread); err != nil {
+			t.Fatal(err)
+		}
+		return string(bundle), signer
+	}
+	now, signs := authority()
+	next, will := authority()
+	others, _ := authority()
+	text := "apiVersion: v1\nkind: Config\nclusters:\n"
+	for _, c := range [][2]string{{"both", now + next}, {"elsewhere", others}, {"garbage", "?"}, {"short", now}} {
+		text += fmt.Sprintf("- {name: %s, cluster: {certificate-authority-data: %s}}\n", c[0], base64.StdEncoding.EncodeToString([]byte(c[1])))
+	}
+	if got := lacks(signs, will)([]byte(text)); len(got) != 1 || !strings.HasPrefix(got[0], `cluster "short" does not trust`) {
+		t.Errorf("found %q", got)
 	}
 }

@@ -99,50 +99,39 @@ type podRestart struct {
 	spared func(manifests.Workload) *cluster.Problem
 
 	restarted map[manifests.Workload]bool
-	left      int
 }
 
-// renewPods restarts what has such pods, a few workloads at a time, and waits until they are gone. Many take long: time is up when
-// none has gone for as long as a gate waits.
+// renewPods restarts what has such pods, a few workloads at a time, and waits until they are gone.
 func (e *Env) renewPods(ctx context.Context, r podRestart) error {
 	r.restarted = map[manifests.Workload]bool{}
-	for r.left = math.MaxInt; r.left > 0; {
-		err := e.within(ctx, e.Spec.Rollout.GateTimeout.Duration, func(ctx context.Context) ([]cluster.Problem, error) {
-			client, unready := e.apiServer(ctx)
-			if client == nil {
-				return cluster.ProblemsOf(unready), nil
-			}
-			return e.renew(ctx, client, &r)
-		})
-		if err != nil {
-			return err
+	return e.untilNone(ctx, e.Spec.Rollout.GateTimeout.Duration, func(ctx context.Context) (int, []cluster.Problem, error) {
+		client, unready := e.apiServer(ctx)
+		if client == nil {
+			return math.MaxInt, cluster.ProblemsOf(unready), nil
 		}
-	}
-	return nil
+		return e.renew(ctx, client, r)
+	})
 }
 
-// renew restarts what it may, and says what it waits for: nothing where some pods have gone since it was last asked.
-func (e *Env) renew(ctx context.Context, client *manifests.Client, r *podRestart) ([]cluster.Problem, error) {
+// renew restarts what it may, and says how many pods are left, and what it waits for.
+func (e *Env) renew(ctx context.Context, client *manifests.Client, r podRestart) (pods int, waiting []cluster.Problem, err error) {
 	since, err := r.than(ctx, client)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
 	old, err := client.Older(ctx, since)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
 	old, hindered := r.sort(old)
 	if len(old) == 0 {
-		r.left = 0
-		return nil, hindered.OrNil() // nobody makes those anew, however long one waits
+		return 0, nil, hindered.OrNil() // nobody makes those anew, however long one waits
 	}
-	var waiting []cluster.Problem
-	pods := 0
 	for i, w := range old {
 		if i < restartsAtOnce && !r.restarted[w.Workload] && !w.Rolling && w.Ending < w.Pods {
 			e.tell("", "", "restarting "+w.String())
 			if err := client.Restart(ctx, w.Workload, e.Now()); err != nil {
-				return nil, err
+				return 0, nil, err
 			}
 			r.restarted[w.Workload] = true
 		}
@@ -152,15 +141,11 @@ func (e *Env) renew(ctx context.Context, client *manifests.Client, r *podRestart
 			Hint: fmt.Sprintf("kubectl rollout status --namespace=%s %s/%s", w.Namespace, strings.ToLower(w.Kind), w.Name),
 		})
 	}
-	if pods < r.left {
-		r.left = pods
-		return nil, nil
-	}
-	return waiting, nil
+	return pods, waiting, nil
 }
 
 // sort parts what may be restarted from what stands in the way.
-func (r *podRestart) sort(old []manifests.Old) (may []manifests.Old, hindered cluster.Problems) {
+func (r podRestart) sort(old []manifests.Old) (may []manifests.Old, hindered cluster.Problems) {
 	for _, w := range old {
 		if w.Restarts() && (w.Ours || r.others) {
 			may = append(may, w)

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +33,8 @@ import (
 type wired struct {
 	remote.Changer
 	ports map[string]net.Addr
+	// patched is the paths of objects that somebody has patched.
+	patched chan string
 }
 
 func (w wired) Dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -51,7 +52,7 @@ func (w wired) Close() error          { return nil }
 func wire(t *testing.T) (*Env, wired) {
 	spec := sample.Spec(t)
 	spec.Rollout.GateTimeout.Duration = 0 // what is not so at once is not waited for
-	hosts := wired{ports: map[string]net.Addr{}}
+	hosts := wired{ports: map[string]net.Addr{}, patched: make(chan string, 16)}
 	env := &Env{
 		Work: sample.PKI(t, spec).WorkDir(), Spec: spec, Now: time.Now, Rand: rand.Reader,
 		Dial: func(context.Context, cluster.Node) (remote.Conn, error) { return hosts, nil },
@@ -71,7 +72,11 @@ func serves(t *testing.T, env *Env, certificate string) *tls.Config {
 // apiServer answers for every master: lists by their path, and since when it runs.
 func (w wired) apiServer(t *testing.T, env *Env, started time.Time, lists map[string]any) {
 	t.Helper()
+	patched := w.patched
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPatch {
+			patched <- r.URL.Path
+		}
 		switch list := lists[r.URL.Path]; {
 		case r.URL.Path == "/readyz":
 		case r.URL.Path == "/metrics":
@@ -119,8 +124,7 @@ func (w wired) etcd(t *testing.T, env *Env, values []string) {
 // finishes asks whether a rotation may forget the old one.
 func (e *Env) finishes(t *testing.T, name string, how Rotating) (wait string, err error) {
 	t.Helper()
-	i := slices.IndexFunc(rotate.Things(), func(t rotate.Thing) bool { return t.Name == name })
-	return e.rotation(rotate.Things()[i], how).stops(t.Context(), forward[len(forward)-1])
+	return e.rotation(thingOf(name), how).stops(t.Context(), forward[len(forward)-1])
 }
 
 func says(err error) string {
@@ -213,9 +217,81 @@ func TestAStageWaitsForTheRootsOfPods(t *testing.T) {
 			"/api/v1/configmaps": core.ConfigMapList{TypeMeta: meta.TypeMeta{APIVersion: "v1", Kind: "ConfigMapList"}, Items: []core.ConfigMap{
 				{ObjectMeta: named("default"), Data: map[string]string{"ca.crt": string(bundle)}}, {ObjectMeta: named("shop"), Data: map[string]string{"ca.crt": inShop}},
 			}},
+			podsOfSystem: pods(),
 		})
 		if err := kubernetes.settle(t.Context()); says(err) != want {
 			t.Errorf("it says %v, want %q", err, want)
 		}
+	}
+}
+
+const podsOfSystem = "/api/v1/namespaces/kube-system/pods"
+
+func pods(items ...core.Pod) core.PodList {
+	return core.PodList{TypeMeta: meta.TypeMeta{APIVersion: "v1", Kind: "PodList"}, Items: items}
+}
+
+// issueAnew makes every certificate of an authority with the next one.
+func (e *Env) issueAnew(t *testing.T, authority string) {
+	t.Helper()
+	for _, turn := range forward[:2] {
+		if err := e.take(e.rotation(thingOf(authority), Rotating{}), turn); err != nil {
+			t.Fatal(err)
+		}
+	}
+	decisions, err := e.store().Plan(e.Now())
+	if err == nil {
+		err = e.store().Apply(t.Context(), decisions)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// An authority is not forgotten while a server shows a certificate of it, whatever its files say.
+func TestTheAuthorityOfAServedCertificateStays(t *testing.T) {
+	env, hosts := wire(t)
+	hosts.etcd(t, env, nil)
+	env.issueAnew(t, pki.Etcd)
+	if _, err := env.finishes(t, pki.Etcd, Rotating{Yes: true}); !strings.Contains(says(err), "kmaster1: etcd.service: still serves at 192.168.96.46:2379 with a certificate of the authority that is to be forgotten") {
+		t.Errorf("it says %v", err)
+	}
+	hosts.etcd(t, env, nil)
+	if _, err := env.finishes(t, pki.Etcd, Rotating{Yes: true}); err != nil {
+		t.Errorf("with the next one's served it says %v", err)
+	}
+}
+
+// A stage does not end while a pod serves with a certificate of before: its kubelet is told to bring the new one.
+func TestAStageWaitsForServersInsideTheCluster(t *testing.T) {
+	env, hosts := wire(t)
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.TLS = serves(t, env, "metrics-server")
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	hosts.ports["10250"] = server.Listener.Addr()
+	pod := core.Pod{
+		ObjectMeta: meta.ObjectMeta{Namespace: "kube-system", Name: "metrics-server-1"},
+		Spec: core.PodSpec{
+			NodeName:   "kworker1",
+			Volumes:    []core.Volume{{Name: "serving", VolumeSource: core.VolumeSource{Secret: &core.SecretVolumeSource{SecretName: pki.MetricsServerSecret.Name}}}},
+			Containers: []core.Container{{VolumeMounts: []core.VolumeMount{{Name: "serving"}}, Ports: []core.ContainerPort{{ContainerPort: 10250}}}, {Ports: []core.ContainerPort{{ContainerPort: 1}}}},
+		},
+		Status: core.PodStatus{PodIP: "10.200.0.9", Conditions: []core.PodCondition{{Type: core.PodReady, Status: core.ConditionTrue}}},
+	}
+	known := pod
+	known.TypeMeta = meta.TypeMeta{APIVersion: "v1", Kind: "Pod"}
+	lists := map[string]any{podsOfSystem: pods(pod), podsOfSystem + "/" + pod.Name: known}
+	hosts.apiServer(t, env, time.Now(), lists)
+	if err := env.awaitAddOns(t.Context()); err != nil || len(hosts.patched) > 0 {
+		t.Errorf("it serves what it should, and is told %v", err)
+	}
+	env.issueAnew(t, pki.Kubernetes)
+	hosts.apiServer(t, env, time.Now(), lists)
+	if err := env.awaitAddOns(t.Context()); !strings.Contains(says(err), "kworker1: pod/metrics-server-1 in kube-system: does not serve its renewed certificate yet") {
+		t.Errorf("it says %v", err)
+	}
+	if len(hosts.patched) == 0 || <-hosts.patched != podsOfSystem+"/"+pod.Name {
+		t.Error("its kubelet is not told")
 	}
 }

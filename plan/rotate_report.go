@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"hardway/artifact"
 	"hardway/cluster"
 	"hardway/rollout"
 	"hardway/rotate"
@@ -66,7 +65,7 @@ func lineChanges(l rotate.Line, why string) []Change {
 		switch {
 		case u.Restarts():
 			changes = append(changes, Change{l.Host, u.Name, string(rollout.RestartUnit), why})
-		case u.Effect == artifact.Reload:
+		case u.Reloads():
 			changes = append(changes, Change{l.Host, u.Name, string(rollout.ReloadUnit), why})
 		}
 	}
@@ -92,15 +91,15 @@ func fileWords(files []string) string {
 func unitWords(units []rotate.Unit) string {
 	var out []string
 	for _, kind := range []struct {
-		says    string
-		effects []artifact.Effect
+		says string
+		is   func(rotate.Unit) bool
 	}{
-		{"restarts", []artifact.Effect{artifact.Restart, artifact.RestartForIssuer}}, {"reloads", []artifact.Effect{artifact.Reload}},
-		{"reads it by itself", []artifact.Effect{artifact.Hot, artifact.HotAfterPoll}},
+		{"restarts", rotate.Unit.Restarts}, {"reloads", rotate.Unit.Reloads},
+		{"reads it by itself", func(u rotate.Unit) bool { return !u.Restarts() && !u.Reloads() }},
 	} {
 		var names []string
 		for _, u := range units {
-			if slices.Contains(kind.effects, u.Effect) {
+			if kind.is(u) {
 				names = append(names, strings.TrimSuffix(u.Name, ".service"))
 			}
 		}

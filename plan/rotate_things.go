@@ -2,6 +2,8 @@ package plan
 
 import (
 	"context"
+	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -46,14 +48,10 @@ func (e *Env) rotation(t rotate.Thing, how Rotating) rotation {
 	}
 	switch t.Name {
 	case pki.Kubernetes:
-		r.settle = func(ctx context.Context) error {
-			if err := e.awaitRoots(ctx); err != nil {
-				return err
-			}
-			return e.trustInside(ctx, t.Name)
-		}
-		r.mayUse = func(ctx context.Context) error { return e.renewRoots(ctx, how.RestartWorkloads) }
-		r.mayForget = func(ctx context.Context) (string, error) { return "", e.shownByPeople(ctx) }
+		e.seesToPeople(&r)
+	case pki.Etcd:
+		r.mayForget = func(ctx context.Context) (string, error) { return "", e.shownByServers(ctx, t.Name) }
+		r.mayUndo = func(ctx context.Context) error { return e.shownByServers(ctx, t.Name) }
 	case pki.FrontProxy:
 		r.settle = func(ctx context.Context) error { return e.trustInside(ctx, t.Name) }
 	case pki.ServiceAccount:
@@ -76,6 +74,34 @@ func (e *Env) rotation(t rotate.Thing, how Rotating) rotation {
 		r.mayForget = func(ctx context.Context) (string, error) { return "", e.storedAnew(ctx) }
 	}
 	return r
+}
+
+// seesToPeople is what the authority of the API needs besides: people, pods and kubelets go by it.
+func (e *Env) seesToPeople(r *rotation) {
+	r.settle = func(ctx context.Context) error {
+		if err := e.awaitRoots(ctx); err != nil {
+			return err
+		}
+		e.meetKubelets(ctx)
+		if err := e.trustInside(ctx, r.thing.Name); err != nil {
+			return err
+		}
+		return e.awaitAddOns(ctx)
+	}
+	r.mayUse = func(ctx context.Context) error {
+		if err := e.trustedByPeople(ctx); err != nil {
+			return err
+		}
+		return e.renewRoots(ctx, r.how.RestartWorkloads)
+	}
+	r.mayForget = func(ctx context.Context) (string, error) {
+		_, old, err := e.store().Promoted(r.thing.Name)
+		return "", errors.Join(err, e.shownByPeople(ctx, old), e.shownByServers(ctx, r.thing.Name))
+	}
+	r.mayUndo = func(ctx context.Context) error {
+		next, err := e.store().Following(r.thing.Name)
+		return errors.Join(err, e.shownByPeople(ctx, next), e.shownByServers(ctx, r.thing.Name))
+	}
 }
 
 // within asks again until nothing is left to wait for, or time is up: left is what that is, for a person.
@@ -102,7 +128,28 @@ func (e *Env) within(ctx context.Context, limit time.Duration, ask func(context.
 	}
 }
 
-func rotateCommand(name string) string {
-	things := rotate.Things()
-	return things[slices.IndexFunc(things, func(t rotate.Thing) bool { return t.Name == name })].Command()
+// untilNone asks again until nothing is left. Many take long: time is up when there have not got fewer for as long as the limit.
+func (e *Env) untilNone(ctx context.Context, limit time.Duration, ask func(context.Context) (left int, waiting []cluster.Problem, err error)) error {
+	for least := math.MaxInt; least > 0; {
+		err := e.within(ctx, limit, func(ctx context.Context) ([]cluster.Problem, error) {
+			left, waiting, err := ask(ctx)
+			if err != nil || left < least {
+				least = left
+				return nil, err
+			}
+			return waiting, nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
+
+// thingOf is what can be rotated by its name.
+func thingOf(name string) rotate.Thing {
+	things := rotate.Things()
+	return things[slices.IndexFunc(things, func(t rotate.Thing) bool { return t.Name == name })]
+}
+
+func rotateCommand(name string) string { return thingOf(name).Command() }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"hardway/pki"
 	"hardway/remote"
 	"hardway/render"
+	"hardway/rotate"
 	"hardway/worker"
 )
 
@@ -43,12 +45,56 @@ func (e *Env) askServed(ctx context.Context, s view, hosts []string) []cluster.P
 	return problems
 }
 
-// served is the rows of certificates that count as soon as they stand there, each once.
-func served(reads []artifact.Read) []artifact.Read {
+// shownByServers is a problem for each server of a host that shows a certificate which what signs now has not signed: once the other authority
+// is forgotten nobody believes it. Who does not answer is for `verify`.
+func (e *Env) shownByServers(ctx context.Context, authority string) error {
+	found := make([]cluster.Problems, len(e.Spec.Hosts))
+	err := remote.ForIndex(ctx, len(found), e.Spec.SSH.Parallel, func(ctx context.Context, i int) error {
+		node := e.Spec.Hosts[i]
+		conn, err := e.connect(ctx, node)
+		if err != nil {
+			return err
+		}
+		for _, s := range serving(e.Spec, node, authority) {
+			shown, err := servedLeaf(ctx, conn, endpoint(node, s))
+			if err != nil {
+				continue
+			}
+			signed, err := e.store().SignsNow(authority, shown)
+			if err != nil {
+				return err
+			}
+			if signed {
+				continue
+			}
+			found[i] = append(found[i], cluster.Problem{
+				Host: node.Name, Subject: s.Unit, Message: fmt.Sprintf("still serves at %s with a certificate of the authority that is to be forgotten", endpoint(node, s)),
+				Hint: "restart it there; " + cluster.Journal(node.Name, s.Unit),
+			})
+		}
+		return nil
+	})
+	return errors.Join(err, slices.Concat(found...).OrNil())
+}
+
+// serving is the rows of what serves on a host with certificates of an authority, also with one that a kubelet has asked for.
+func serving(spec *cluster.Spec, node cluster.Node, authority string) []artifact.Read {
+	files, uses := rotate.FilesOn(spec, node), thingOf(authority).Uses(spec)
+	return once(render.Reads(spec, node), func(r artifact.Read) bool {
+		of := func(f artifact.File) bool { return f.Path == r.Path && path.Ext(f.Path) != ".key" && uses[f.Source] }
+		return r.Use == artifact.ServesWith && endpoint(node, r) != "" && slices.ContainsFunc(files, of)
+	})
+}
+
+// served is the rows of certificates that count as soon as they stand there.
+func served(reads []artifact.Read) []artifact.Read { return once(reads, artifact.Read.ServesHot) }
+
+// once is the rows that are wanted, one for each file and unit.
+func once(reads []artifact.Read, wanted func(artifact.Read) bool) []artifact.Read {
 	var out []artifact.Read
 	for _, r := range reads {
 		same := func(o artifact.Read) bool { return o.Path == r.Path && o.Unit == r.Unit }
-		if r.ServesHot() && !slices.ContainsFunc(out, same) {
+		if wanted(r) && !slices.ContainsFunc(out, same) {
 			out = append(out, r)
 		}
 	}

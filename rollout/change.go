@@ -47,6 +47,8 @@ type Change struct {
 	want Want
 	// record is what hardway delivered here before.
 	record delivered
+	// short is the trust bundles that lack somebody there whom they are to hold.
+	short []string
 }
 
 // Verb is what happens to a file or a unit.

@@ -30,6 +30,9 @@ func Compare(ctx context.Context, host remote.Looker, want Want) (Change, error)
 			return Change{}, err
 		}
 	}
+	if err := change.addShort(ctx, host); err != nil {
+		return Change{}, err
+	}
 	change.addLeftovers()
 	change.addUnfinished()
 	if err := change.addStrays(ctx, host); err != nil {
@@ -200,7 +203,7 @@ func (c *Change) addUnit(unit string) error {
 // staleness names the changed file a restart is for; where none changes now, an earlier run delivered it.
 func (c *Change) staleness(unit string) string {
 	for _, r := range c.want.Reads {
-		if r.Unit == unit && r.Effect == artifact.Restart && c.changes(r.Path) {
+		if r.Unit == unit && c.isAnew(r) {
 			return r.Path + " changes, and is read only at start"
 		}
 	}

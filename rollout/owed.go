@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"hardway/artifact"
+	"hardway/pki"
 	"hardway/remote"
 )
 
@@ -57,13 +58,41 @@ func (c Change) misled(unit string) (path string, found bool) {
 	if seen := c.State.Units[unit]; err != nil || c.want.undoes || c.want.back && c.definitionChange(unit) != "" || !seen.Running() || seen.Inputs != wanted {
 		return "", false
 	}
-	i := slices.IndexFunc(c.want.Reads, func(r artifact.Read) bool {
-		return r.Unit == unit && r.Effect == artifact.Restart && slices.ContainsFunc(c.Files, func(f FileChange) bool { return f.Path == r.Path && f.Verb == Update })
-	})
+	i := slices.IndexFunc(c.want.Reads, func(r artifact.Read) bool { return r.Unit == unit && c.isAnew(r) && c.State.Paths[r.Path].Exists })
 	if i < 0 {
 		return "", false
 	}
 	return c.want.Reads[i].Path, true
+}
+
+// isAnew reports whether what a file holds changes so that its unit has to begin anew for it.
+func (c Change) isAnew(r artifact.Read) bool {
+	changes := func(f FileChange) bool { return f.Path == r.Path && f.Verb != Correct }
+	return r.Effect == artifact.Restart && slices.ContainsFunc(c.Files, changes) || r.Effect == artifact.RestartForTrust && slices.Contains(c.short, r.Path)
+}
+
+// addShort reads the trust bundles that change, where it counts whom they lack.
+func (c *Change) addShort(ctx context.Context, host remote.Looker) error {
+	for _, f := range c.Files {
+		counts := func(r artifact.Read) bool { return r.Path == f.Path && r.Effect == artifact.RestartForTrust }
+		if f.Verb != Update || !slices.ContainsFunc(c.want.Reads, counts) {
+			continue
+		}
+		stands, err := host.ReadFile(ctx, f.Path)
+		if err != nil {
+			return err
+		}
+		data, err := artifact.ReadAll(f.File.Content)
+		if err != nil {
+			return err
+		}
+		wanted, _ := pki.Accepted(data) // what is put back may be damaged: nobody is to be trusted by that
+		has, _ := pki.Accepted(stands)  // one that somebody has damaged lacks everybody
+		if len(without(wanted, has)) > 0 {
+			c.short = append(c.short, f.Path)
+		}
+	}
+	return nil
 }
 
 // owe writes down which units will have to be told of what is about to be replaced.

@@ -30,11 +30,16 @@ type Unit struct {
 
 // Restarts reports whether the unit does.
 func (u Unit) Restarts() bool {
-	return u.Effect == artifact.Restart || u.Effect == artifact.RestartForIssuer
+	return slices.Index(weight, u.Effect) > slices.Index(weight, artifact.Reload)
 }
 
+// Reloads reports whether the unit does no more than that.
+func (u Unit) Reloads() bool { return u.Effect == artifact.Reload }
+
 // weight is effects from the lightest on.
-var weight = []artifact.Effect{artifact.Hot, artifact.HotAfterPoll, artifact.Reload, artifact.RestartForIssuer, artifact.Restart}
+var weight = []artifact.Effect{
+	artifact.Hot, artifact.HotWhenDialing, artifact.HotAfterPoll, artifact.Reload, artifact.RestartForTrust, artifact.RestartForIssuer, artifact.Restart,
+}
 
 // noted is the units with one more effect.
 func noted(units []Unit, name string, effect artifact.Effect) []Unit {
@@ -81,16 +86,14 @@ func (w *world) play(steps []Step) (lines []Line, broken []string) {
 			}
 			see(step, "with the files on "+host)
 			for _, u := range units {
-				if u.Restarts() || u.Effect == artifact.Reload {
+				if u.Restarts() || u.Reloads() {
 					w.again(host, u.Name)
 					see(step, "with "+u.Name+" begun anew on "+host)
 				}
 			}
 			lines = append(lines, Line{i + 1, step.Stage, w.to == old, step.Does, host, files, units})
 		}
-		if w.awaits {
-			w.settle()
-		}
+		w.settle()
 	}
 	return lines, append(broken, w.left()...)
 }
@@ -111,10 +114,12 @@ func (w *world) begin(does Does) {
 	}
 }
 
-// settle is the end of a step that waits until everybody has looked.
+// settle is the end of a step: it waits until everybody has looked, or has those dial who look then.
 func (w *world) settle() {
 	for _, f := range w.facts {
-		f.acts = f.stands
+		if w.awaits || f.Effect == artifact.HotWhenDialing {
+			f.acts = f.stands
+		}
 	}
 }
 

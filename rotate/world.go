@@ -85,20 +85,37 @@ func (w *world) write(host string, does Does) (files []string, units []Unit) {
 		if f.host != host || f.stands == to {
 			continue
 		}
+		effect := f.effect(to)
 		f.stands = to
-		switch f.Effect {
+		switch effect {
 		case artifact.Hot:
 			f.acts = to
-		case artifact.HotAfterPoll, artifact.RestartForIssuer:
+		case artifact.HotAfterPoll, artifact.HotWhenDialing, artifact.RestartForIssuer:
 			f.unsure(to)
-		case artifact.Restart, artifact.Reload:
+		case artifact.Restart, artifact.RestartForTrust, artifact.Reload:
 		}
-		units = noted(units, f.Unit, f.Effect)
+		units = noted(units, f.Unit, effect)
 		if !slices.Contains(files, f.Path) {
 			files = append(files, f.Path)
 		}
 	}
 	return files, units
+}
+
+// effect is what it takes until a unit knows of what the file is to say: whoever restarts for somebody new hears by himself of who is gone.
+func (f *fact) effect(to generations) artifact.Effect {
+	if f.Effect == artifact.RestartForTrust && last(to) == last(f.stands) {
+		return artifact.HotAfterPoll
+	}
+	return f.Effect
+}
+
+// last is the one that stands last in a bundle.
+func last(g generations) generations {
+	if g&next != 0 {
+		return next
+	}
+	return g
 }
 
 // unsure is what a unit acts by that looks at the file again at some time.

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"errors"
 	"os"
 	"regexp"
 	"slices"
@@ -186,10 +187,8 @@ func TestKubeletsOfMastersStartAnewForAnotherBundle(t *testing.T) {
 	before := inputs()
 	file := r.store.WorkDir().Path(pki.File(pki.KubernetesBundle))
 	data, err := os.ReadFile(file)
-	if err == nil {
-		err = os.WriteFile(file, append(data, data...), 0o644)
-	}
-	if err != nil {
+	next, unread := os.ReadFile(r.store.WorkDir().Path(pki.File(pki.EtcdBundle)))
+	if err := errors.Join(err, unread, os.WriteFile(file, append(data, next...), 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	for unit, sum := range inputs() {
