@@ -4,7 +4,7 @@ export CGO_ENABLED ?= 0
 TOOLS := $(CURDIR)/.cache/tools
 export PATH := $(TOOLS):$(PATH)
 
-.PHONY: build demo lab test e2e controlplane rotations image kubernetes crash bench lint golden tools
+.PHONY: build demo lab test e2e machines controlplane rotations image kubernetes crash bench lint golden tools
 
 build: ## build hardway and hardway-lab into bin/
 	go build -trimpath -o bin/ ./cmd/...
@@ -28,15 +28,18 @@ crash: tools ## kill and cut hardway at every point of its commands, and run it 
 tools: ## install what the tests need, or say what is missing
 	./test/install-tools.sh $(TOOLS)
 
-E2E ?= ^TestMachines # which tests, as `go test -run` takes it
-e2e: tools ## whole clusters on machines: brought up, broken, mended, taken off again; builds what runs there first
+E2E ?= ^Test(Machines|ControlPlane|Rotations) # which tests, as `go test -run` takes it
+e2e: tools ## the three below, one after the other; builds the real Kubernetes first
 	./test/install-docker.sh
 	go vet -tags e2e ./test
 # go test prints what was measured, too, where it is in the directory of the tests.
 	HARDWAY_KUBERNETES=$$(./test/kubernetes/build.sh) && export HARDWAY_KUBERNETES && \
 	  HARDWAY_ADDONS=$$(./test/kubernetes/addons/build.sh) && export HARDWAY_ADDONS && \
 	  HARDWAY_PREVIOUS=$$(./test/kubernetes/previous/build.sh) && export HARDWAY_PREVIOUS && \
-	  cd test && go test -tags e2e -count 1 -timeout 60m -run '$(strip $(E2E))'
+	  cd test && go test -tags e2e -count 1 -timeout 180m -run '$(strip $(E2E))'
+
+machines: ## whole clusters on machines: brought up, broken, mended, taken off again
+	$(MAKE) e2e E2E=^TestMachines
 
 controlplane: ## the same Kubernetes without machines: API servers and etcd rolled, put back and brought back under load
 	$(MAKE) e2e E2E=^TestControlPlane

@@ -190,10 +190,11 @@ func (j job) timer(cluster string) []*unit.UnitOption {
 	}
 }
 
-const cronHead = `# Renews certificates from inside of the cluster. What tells Prometheus of them is hardway-check, a service beside this file. The work directory stands on the volume hardway-work, with cluster.yaml, known_hosts and
-# the identity file that cluster.yaml names: whoever reads that volume has the cluster. All of it has to belong to the user 65532, whom the job
-# runs as, and to be readable for nobody else (chown -R 65532:65532): an fsGroup would open keys to a group, and such keys are refused. Make
-# namespace and claim first.
+const cronHead = `# Renews certificates from inside of the cluster. What tells Prometheus of them is hardway-check, a service beside this file. The work directory
+# stands on the volume hardway-work, all of it: also known_hosts, the executables of binaries.dir, and the identity file, both of which
+# cluster.yaml has to name by where they are in that directory. Whoever reads that volume has the cluster. All of it has to belong to the user
+# 65532, whom the job runs as, and to be readable for nobody else (chown -R 65532:65532): an fsGroup would open keys to a group, and such keys
+# are refused. Make namespace and claim first.
 `
 
 // cronSealed follows it where keys of authorities are encrypted.

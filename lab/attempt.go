@@ -110,6 +110,7 @@ func (s *service) settleUp(ctx context.Context, a *activation, d *definition, e 
 		return outcome{result: "exit-code", err: fmt.Errorf("control process failed: %w", err)}
 	}
 	s.set("active", "running")
+	fmt.Fprintf(log, "systemd: %s: started\n", s.name)
 	a.settle(nil)
 	select {
 	case <-p.exited:

@@ -141,7 +141,7 @@ func TestStopAsksThenKills(t *testing.T) {
 	if got := state(t, l, "test.service"); got != "failed failed" {
 		t.Errorf("a unit that had to be killed is %s, want failed", got)
 	}
-	if got := logOf(t, l, "h1", "polite.service"); got != "up\ntold to end\nafter\n" {
+	if got := strings.Replace(logOf(t, l, "h1", "polite.service"), "systemd: polite.service: started\n", "", 1); got != "up\ntold to end\nafter\n" {
 		t.Errorf("the log of a unit that ends when asked holds %q", got)
 	}
 }

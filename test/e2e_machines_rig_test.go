@@ -180,8 +180,8 @@ func (m *machines) states() map[string]string {
 	return states
 }
 
-// ssh runs a command on a machine through OpenSSH's client, with the keys and the known_hosts that the lab has written.
-func (m *machines) ssh(host string, words ...string) string {
+// command is one for a machine, through OpenSSH's client, with the keys and the known_hosts that the lab has written.
+func (m *machines) command(host string, words ...string) *exec.Cmd {
 	m.t.Helper()
 	node, ok := m.spec.Node(host)
 	if !ok {
@@ -189,7 +189,13 @@ func (m *machines) ssh(host string, words ...string) string {
 	}
 	args := append([]string{"-F", "none", "-i", filepath.Join(m.work, "id_ed25519"), "-o", "UserKnownHostsFile=" + filepath.Join(m.work, "known_hosts"),
 		"-o", "StrictHostKeyChecking=yes", "-o", "BatchMode=yes", "root@" + node.PrimaryAddress(), "--"}, words...)
-	out, err := exec.CommandContext(m.t.Context(), "ssh", args...).CombinedOutput()
+	return exec.CommandContext(m.t.Context(), "ssh", args...)
+}
+
+// ssh runs one, which has to succeed, and gives what it prints.
+func (m *machines) ssh(host string, words ...string) string {
+	m.t.Helper()
+	out, err := m.command(host, words...).CombinedOutput()
 	if err != nil {
 		m.t.Fatalf("%s: %s: %v: %s", host, strings.Join(words, " "), err, out)
 	}

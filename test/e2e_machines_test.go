@@ -34,6 +34,7 @@ func TestMachinesUp(t *testing.T) {
 		step{"pods answer through a Service", func(t *testing.T) { podsAnswer(t, m, c) }},
 		step{"the README's story is true", func(t *testing.T) { readmeIsTrue(t, m) }},
 		step{"the second up changes nothing", func(t *testing.T) { secondUpRestartsNothing(t, m) }},
+		step{"a CronJob renews from inside", func(t *testing.T) { jobRenewsFromInside(t, m, c) }},
 		step{"this machine's kernel is as it was", func(t *testing.T) { kernelIsAsItWas(t, kernel) }},
 	)
 	brokenIsNamed(t, m, c)

@@ -34,6 +34,8 @@ func program(t *testing.T, name string) string {
 type controlPlane struct {
 	*rehearsal
 	balancer string
+	// machines is what the hosts are, where somebody looks into them.
+	machines *machines
 }
 
 // withKubernetes is three masters and a balancer, with nothing on them yet.

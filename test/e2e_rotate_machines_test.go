@@ -3,57 +3,104 @@
 package test
 
 import (
+	"net"
 	"strings"
 	"testing"
 	"text/tabwriter"
 	"time"
+
+	"hardway/artifact"
+	"hardway/controlplane"
+	"hardway/pki"
 )
 
-// TestRotationsOnMachines exchanges the authority that kubelets, pods and people trust, with all of them there: by the same command again
-// and again, each time with clients that have what it has handed out before.
+// TestRotationsOnMachines exchanges everything that a cluster trusts where it has nodes and pods, too, each thing in one go. Deliveries are killed in
+// their middle; metrics come from a pod all the while.
 func TestRotationsOnMachines(t *testing.T) {
 	m := withMachines(t, "6")
 	m.exits(0, "up")
-	c := &controlPlane{rehearsal: m.rehearsal}
+	c := &controlPlane{rehearsal: m.rehearsal, machines: m}
+	usageIsKnown(t, c)
+	inDelivery := []kill{inDelivery}
+	seenByClients(t, func(rows *tabwriter.Writer) {
+		for _, r := range []rotated{
+			{"leaves", [][]string{{"rotate", "certs", "--within", "8760h"}}, nil, inDelivery, nil},
+			{"front-proxy", [][]string{{"rotate", "ca", "front-proxy"}}, keepTold, inDelivery, nil},
+			{"etcd", [][]string{{"rotate", "ca", "etcd", "--yes"}}, keepEtcdClient, inDelivery, nil},
+			{"encryption key", [][]string{{"rotate", "encryption-key"}}, keepStoredValue, inDelivery, nil},
+			{"service-account", [][]string{{"rotate", "service-account"}, {"rotate", "service-account", "--stage", "finish", "--revoke-tokens"}}, keepToken, inDelivery, nil},
+		} {
+			c.rotates(t, r, rows)
+			c.kubeletsAreMet(t)
+		}
+		c.exchangesWhomPodsTrust(t, rows)
+	})
+	began := time.Now()
+	c.exits(0, "rotate", "ca", "kubernetes", "--yes", "--restart-workloads")
+	measured.add(t, "`rotate ca kubernetes` in one go, while nobody else has work for this machine, took", time.Since(began).Round(time.Second).String())
+	c.nothingIsDue(t)
+	nodesAreReady(t, c)
+	usageIsKnown(t, c)
+}
+
+// kubeletsAreMet holds that no API server turns away who first needs a kubelet: it has shown its new certificate already.
+func (c *controlPlane) kubeletsAreMet(t *testing.T) {
+	t.Helper()
+	config, err := pki.Open(artifact.OpenWorkDir(c.work), c.spec).ClientTLS(pki.SuperAdmin)
+	must(t, err)
+	for _, n := range c.masters() {
+		if err := controlplane.MeetKubelet(t.Context(), n, config, (&net.Dialer{}).DialContext, "kworker1"); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// exchangesWhomPodsTrust is for the authority of kubelets, pods and people: by the same command again and again, each time with clients that have
+// what it has handed out before. Who would be cut off is named first.
+func (c *controlPlane) exchangesWhomPodsTrust(t *testing.T, rows *tabwriter.Writer) {
+	m, dead := c.machines, keepAdmin(t, c)
 	c.kubectl("super-admin", "create", "deployment", "web", "--image=lab.local/web:1", "--replicas=2")
 	c.kubectl("super-admin", "rollout", "status", "deployment", "web", "--timeout=60s")
-	var table strings.Builder
-	rows := tabwriter.NewWriter(&table, 0, 8, 2, ' ', 0)
 	var took time.Duration
 	rotate := func(code int, words ...string) (got result) {
-		c.unnoticed(t, strings.Join(append([]string{"rotate ca kubernetes"}, words...), " "), enoughRequests/3+1, rows, func() {
+		words = append([]string{"rotate", "ca", "kubernetes"}, words...)
+		c.unnoticed(t, strings.Join(words, " "), enoughRequests/3+1, nil, rows, func() {
 			began := time.Now()
-			got = m.exits(code, append([]string{"rotate", "ca", "kubernetes"}, words...)...)
+			got = m.exits(code, words...)
 			took += time.Since(began)
 		})
 		return got
 	}
+	refused := func(stage, want string) {
+		if got := m.exits(1, "rotate", "ca", "kubernetes", "--stage", stage); !strings.Contains(got.errors, want) {
+			t.Errorf("before %s it does not name %q:\n%s", stage, want, got.errors)
+		}
+	}
+	const peoples = "/root/.kube/config"
+	m.ssh("kmaster2", "mkdir -p /root/.kube")
+	bring := func() {
+		text, err := m.readFile("kubeconfig/admin.kubeconfig")
+		must(t, err)
+		m.put("kmaster2", peoples, []byte(text))
+	}
+	bring()
 	if got, next := rotate(0), "promote comes next: who uses the API needs the kubeconfig/ of after prepare"; !strings.Contains(got.out, next) {
 		t.Errorf("it does not say %q:\n%s", next, got.out)
 	}
-	if got := m.exits(1, "rotate", "ca", "kubernetes", "--stage", "promote"); !strings.Contains(got.errors, "Deployment default/web") || !strings.Contains(got.errors, "--restart-workloads") {
+	refused("promote", "kmaster2: "+peoples)
+	bring()
+	if got := rotate(1, "--stage", "promote"); !strings.Contains(got.errors, "Deployment default/web") || !strings.Contains(got.errors, "--restart-workloads") {
 		t.Errorf("pods with the old root are not named:\n%s", got.errors)
 	}
-	const peoples = "/root/.kube/config"
-	old, err := m.readFile("kubeconfig/admin.kubeconfig")
-	must(t, err)
 	rotate(0, "--stage", "promote", "--restart-workloads")
-	m.ssh("kmaster2", "mkdir -p /root/.kube")
-	m.put("kmaster2", peoples, []byte(old))
-	if got := m.exits(1, "rotate", "ca", "kubernetes", "--stage", "finish"); !strings.Contains(got.errors, "kmaster2: "+peoples) {
-		t.Errorf("who would be locked out is not named:\n%s", got.errors)
-	}
-	m.ssh("kmaster2", "rm "+peoples)
+	refused("finish", "kmaster2: "+peoples)
+	bring()
 	rotate(0, "--stage", "finish")
-	must(t, rows.Flush())
-	measured.add(t, "all stages took "+took.Round(time.Second).String(), table.String())
-	m.exits(0, "verify")
-	nodesAreReady(t, c)
+	m.ssh("kmaster2", "rm "+peoples)
+	measured.add(t, "all stages of `rotate ca kubernetes` under load, and one that was refused, took", took.Round(time.Second).String())
+	c.exits(0, "verify")
+	dead(t)
 	c.kubectl("admin", "rollout", "status", "deployment", "web", "--timeout=60s")
-	eventually(t, 2*time.Minute, "metrics are there", func() bool {
-		_, err := c.tryKubectl("admin", "top", "nodes")
-		return err == nil
-	})
 }
 
 // TestRotationsWhereKubeletsAsk exchanges the authority under kubelets whose certificates nobody delivers: each asks for others while both

@@ -3,9 +3,16 @@
 package test
 
 import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
 	"fmt"
+	"math/big"
 	"net"
 	"net/http"
 	"os"
@@ -18,9 +25,9 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 
+	"hardway/cluster"
 	"hardway/controlplane"
 	"hardway/pki"
-	"hardway/plan"
 	"hardway/test/load"
 	"hardway/test/sample"
 )
@@ -31,8 +38,35 @@ type rotated struct {
 	stages [][]string
 	// keep takes something of before along; dead holds, when all is done, that nobody takes it any more.
 	keep func(t *testing.T, c *controlPlane) (dead func(t *testing.T))
+	// kills is where each stage is killed, one after the other, before it may come to its end.
+	kills []kill
 	// finishedBy is another command that brings the last stage to its end after it was killed; nil is the stage's own.
 	finishedBy []string
+}
+
+// kill is a moment: when a step has said so many times that it is in a phase.
+type kill struct {
+	times       int
+	step, phase string
+}
+
+func (k kill) String() string { return fmt.Sprintf("%s of %s, the %d. time", k.phase, k.step, k.times) }
+
+func lines(kills []kill) string {
+	var out strings.Builder
+	for _, k := range kills {
+		fmt.Fprintln(&out, k)
+	}
+	return out.String()
+}
+
+// inDelivery is when some hosts have their files, and others have not.
+var inDelivery = kill{2, "apply all", "commit"}
+
+// everywhere is where each step of a stage begins, and in the middle of its delivery.
+var everywhere = []kill{
+	{1, "pki all", "begin"}, {1, "kubeconfig all", "begin"}, {1, "encryption-config", "begin"}, {1, "render all", "begin"},
+	{1, "apply all", "begin"}, inDelivery, {1, "apply manifests", "begin"},
 }
 
 func stagesOf(words ...string) [][]string {
@@ -52,7 +86,8 @@ func TestRotationsOfTheFrontProxyAuthority(t *testing.T) {
 		// A rotation is also what helps where the key is lost.
 		must(t, os.Remove(filepath.Join(c.work, pki.File("front-proxy-ca.key"))))
 		c.bringsTheNext(t)
-		c.rotates(t, rotated{"front-proxy", stagesOf("ca", "front-proxy"), keepTold, []string{"up"}}, rows)
+		c.rotates(t, rotated{"front-proxy", stagesOf("ca", "front-proxy"), keepTold, everywhere, []string{"up"}}, rows)
+		c.goesOverToAKeyElsewhere(t)
 	})
 }
 
@@ -119,6 +154,50 @@ func (c *controlPlane) bringsTheNext(t *testing.T) {
 	}
 }
 
+// goesOverToAKeyElsewhere rotates to an authority whose key hardway never sees: somebody else signs what is asked for.
+func (c *controlPlane) goesOverToAKeyElsewhere(t *testing.T) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	must(t, err)
+	root := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "elsewhere"}, SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(5, 0, 0),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	}
+	signed := func(template *x509.Certificate, public any) []byte {
+		der, err := x509.CreateCertificate(rand.Reader, template, root, public, key)
+		must(t, err)
+		return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	}
+	c.write("pki/front-proxy-ca.next.crt", string(signed(root, key.Public())))
+	rotate := func(code int, stage string) result {
+		return c.exits(code, "rotate", "ca", "front-proxy", "--stage", stage)
+	}
+	rotate(0, "prepare")
+	if got := rotate(1, "promote"); !strings.Contains(got.errors, "--csr-only") {
+		t.Errorf("who is to sign is not said:\n%s", got.errors)
+	}
+	c.exits(0, "pki", "all", "--csr-only")
+	requests, err := filepath.Glob(filepath.Join(c.work, "pki/*/front-proxy-client.csr"))
+	must(t, err)
+	answers := []string{"pki", "import"}
+	for i, file := range requests {
+		text, err := os.ReadFile(file)
+		must(t, err)
+		block, _ := pem.Decode(text)
+		request, err := x509.ParseCertificateRequest(block.Bytes)
+		must(t, err)
+		answer := filepath.Join(t.TempDir(), fmt.Sprint(i, ".crt"))
+		must(t, os.WriteFile(answer, signed(&x509.Certificate{
+			Subject: request.Subject, SerialNumber: big.NewInt(int64(i + 2)), NotBefore: root.NotBefore, NotAfter: time.Now().AddDate(1, 0, 0),
+			DNSNames: request.DNSNames, IPAddresses: request.IPAddresses, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		}, request.PublicKey), 0o600))
+		answers = append(answers, answer)
+	}
+	c.exits(0, answers...)
+	rotate(0, "promote")
+	rotate(0, "finish")
+	c.exits(0, "verify")
+}
+
 func TestRotationsOfTheEncryptionKey(t *testing.T) {
 	underRotation(t, func(c *controlPlane, rows *tabwriter.Writer) {
 		// No API server has heard of the next key yet, and none is waited for.
@@ -128,22 +207,22 @@ func TestRotationsOfTheEncryptionKey(t *testing.T) {
 		if got := c.exits(0, "rotate", "encryption-key", "--undo"); !strings.Contains(got.out, "now: no rotation is under way") {
 			t.Errorf("what was cut off is not taken back:\n%s", got.out)
 		}
-		c.rotates(t, rotated{"encryption key", stagesOf("encryption-key"), keepStoredValue, nil}, rows)
+		c.rotates(t, rotated{"encryption key", stagesOf("encryption-key"), keepStoredValue, everywhere, nil}, rows)
 	})
 }
 
 func TestRotationsOfTheEtcdAuthority(t *testing.T) {
-	goesUnnoticed(t, rotated{"etcd", stagesOf("ca", "etcd"), keepEtcdClient, nil})
+	goesUnnoticed(t, rotated{"etcd", stagesOf("ca", "etcd"), keepEtcdClient, everywhere, nil})
 }
 
 func TestRotationsOfTheKubernetesAuthority(t *testing.T) {
-	goesUnnoticed(t, rotated{"kubernetes", stagesOf("ca", "kubernetes"), keepAdmin, nil})
+	goesUnnoticed(t, rotated{"kubernetes", stagesOf("ca", "kubernetes"), keepAdmin, everywhere, nil})
 }
 
 func TestRotationsOfTheServiceAccountKey(t *testing.T) {
 	stages := stagesOf("service-account")
 	stages[2] = append(stages[2], "--revoke-tokens")
-	goesUnnoticed(t, rotated{"service-account", stages, keepToken, nil})
+	goesUnnoticed(t, rotated{"service-account", stages, keepToken, everywhere, nil})
 }
 
 func TestRotationsOfLeaves(t *testing.T) {
@@ -158,21 +237,17 @@ func goesUnnoticed(t *testing.T, r rotated) {
 func underRotation(t *testing.T, do func(*controlPlane, *tabwriter.Writer)) {
 	c := withKubernetes(t)
 	c.exits(0, "up")
-	var table strings.Builder
-	rows := tabwriter.NewWriter(&table, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(rows, "UNDER LOAD\tTIME\tREQUESTS\tFAILED\tLONGEST GAP\tRESTARTS")
-	do(c, rows)
-	must(t, rows.Flush())
-	measured.add(t, "what clients saw", table.String())
+	seenByClients(t, func(rows *tabwriter.Writer) { do(c, rows) })
 }
 
-// kills is where each stage is killed, one after the other: where each of its steps begins, and in the middle of its delivery.
-var kills = []struct {
-	times       int
-	step, phase string
-}{
-	{1, "pki all", "begin"}, {1, "kubeconfig all", "begin"}, {1, "encryption-config", "begin"}, {1, "render all", "begin"},
-	{1, "apply all", "begin"}, {2, "apply all", "commit"}, {1, "apply manifests", "begin"},
+// seenByClients prints the table that something fills.
+func seenByClients(t *testing.T, do func(*tabwriter.Writer)) {
+	var table strings.Builder
+	rows := tabwriter.NewWriter(&table, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(rows, "UNDER LOAD\tTIME\tREQUESTS\tFAILED\tLONGEST GAP\tKILLED\tUNITS BEGUN ANEW")
+	do(rows)
+	must(t, rows.Flush())
+	measured.add(t, "what clients saw", table.String())
 }
 
 func (c *controlPlane) rotates(t *testing.T, r rotated, rows *tabwriter.Writer) {
@@ -180,23 +255,21 @@ func (c *controlPlane) rotates(t *testing.T, r rotated, rows *tabwriter.Writer) 
 	if r.keep != nil {
 		dead = r.keep(t, c)
 	}
-	restarts := map[string]int{}
-	began := time.Now()
 	for i, stage := range r.stages {
 		// People get new kubeconfigs between stages, and so do the clients of the load.
-		c.unnoticed(t, strings.Join(stage, " "), enoughRequests/len(r.stages)+1, rows, func() {
-			for _, k := range kills {
+		c.unnoticed(t, strings.Join(stage, " "), enoughRequests/len(r.stages)+1, r.kills, rows, func() {
+			for _, k := range r.kills {
 				if !c.killedIn(k.times, k.step, k.phase, stage...) {
-					t.Errorf("%v was never in %s of %s", stage, k.phase, k.step)
+					t.Errorf("%v was never in %s", stage, k)
 				}
 			}
 			if i == len(r.stages)-1 && r.finishedBy != nil {
 				stage = r.finishedBy
 			}
-			c.counts(restarts, c.json(0, stage...).Changes)
+			c.exits(0, stage...)
 		})
 	}
-	t.Logf("%s: %v, after the kills restarted: %v", r.name, time.Since(began).Round(time.Second), restarts)
+	measured.add(t, "each stage of `"+r.name+"` was killed, and run again, at", lines(r.kills))
 	c.exits(0, "verify")
 	dead(t)
 	if again := c.exits(0, "up"); !strings.Contains(again.out, "nothing changed") {
@@ -209,7 +282,7 @@ func (c *controlPlane) leavesAreRenewed(t *testing.T, rows *tabwriter.Writer) {
 	before := c.rehearsal.processes()
 	var took time.Duration
 	c.kubectl("admin", "config", "set-context", "mine") // keeps no host from getting its certificates
-	c.unnoticed(t, "rotate certs", enoughRequests, rows, func() {
+	c.unnoticed(t, "rotate certs", enoughRequests, nil, rows, func() {
 		began := time.Now()
 		if n, leaves := len(c.json(3, "rotate", "certs", "--within", "8760h").Changes), len(pki.Catalogue(c.spec)); n < 3*leaves {
 			t.Errorf("%d changes: that is not a pair and its delivery for each of %d leaves", n, leaves)
@@ -229,14 +302,20 @@ func (c *controlPlane) leavesAreRenewed(t *testing.T, rows *tabwriter.Writer) {
 	c.exits(0, "verify")
 	c.lastStepIsFinished(t)
 	state := c.deliveredState()
+	c.nothingIsDue(t)
+	if after := c.deliveredState(); len(changed(state, after)) > 0 {
+		t.Errorf("with nothing due hosts have changed: %v", changed(state, after))
+	}
+}
+
+// nothingIsDue is a run of a schedule that finds nothing to do, and says so in a line.
+func (c *controlPlane) nothingIsDue(t *testing.T) {
+	t.Helper()
 	began := time.Now()
 	if got := c.exits(0, "rotate", "certs", "--unattended"); strings.Count(got.out, "\n") != 1 || !strings.Contains(got.out, "nothing is due") {
 		t.Errorf("with nothing due it says:\n%s", got.out)
 	}
-	t.Logf("with nothing due it takes %v", time.Since(began).Round(time.Millisecond))
-	if after := c.deliveredState(); len(changed(state, after)) > 0 {
-		t.Errorf("with nothing due hosts have changed: %v", changed(state, after))
-	}
+	measured.add(t, "`rotate certs --unattended` with nothing due took", time.Since(began).Round(time.Millisecond).String())
 }
 
 // lastStepIsFinished kills a renewal when all hosts have their certificates, and add-ons inside the cluster have not.
@@ -256,38 +335,56 @@ func (c *controlPlane) lastStepIsFinished(t *testing.T) {
 const enoughRequests = 10_000
 
 // unnoticed does something to the control plane under a load of so many requests at least, of which none may fail.
-func (c *controlPlane) unnoticed(t *testing.T, what string, requests int, rows *tabwriter.Writer, do func()) {
+func (c *controlPlane) unnoticed(t *testing.T, what string, requests int, kills []kill, rows *tabwriter.Writer, do func()) {
 	t.Helper()
-	before := c.restarted()
-	report := c.underLoadOf(load.Options{Kubeconfig: c.kubeconfig("super-admin"), Watches: 50, Requests: requests}, do)
-	restarts := c.restarted() - before
-	fmt.Fprintf(rows, "%s\t%s\t%d\t%d\t%s\t%d API servers\n", what, report.Took.Round(time.Second), report.Requests, report.Failed(),
-		report.LongestGap.Length.Round(time.Millisecond), restarts)
+	o := load.Options{Kubeconfig: c.kubeconfig("super-admin"), Watches: 50, Requests: requests, Besides: []string{"secret", "token"}}
+	if c.machines != nil {
+		o.Besides = append(o.Besides, "metrics")
+	}
+	before := c.begun()
+	report := c.underLoadOf(o, do)
+	fmt.Fprintf(rows, "%s\t%s\t%d\t%d\t%s\t%s\t%s\n", what, report.Took.Round(time.Second), report.Requests, report.Failed(),
+		report.LongestGap.Length.Round(time.Millisecond), cluster.Count(len(kills), "time"), more(before, c.begun()))
 	if report.Failed() > 0 || report.Requests < requests {
 		t.Errorf("%s was noticed, or that is no load: %s", what, report)
 	}
 }
 
-// restarted is how often API servers have begun so far, as their logs tell; 0 where those are on machines.
-func (c *controlPlane) restarted() int {
-	c.t.Helper()
-	n := 0
-	if c.Lab == nil {
-		return 0
-	}
-	for _, m := range c.masters() {
-		n += strings.Count(c.log(m.Name, controlplane.APIServerUnit), "Serving securely on")
-	}
-	return n
-}
+// components is the units whose restarts are counted.
+var components = append([]string{"haproxy.service", "kubelet.service", "kube-proxy.service"}, masterUnits...)
 
-// counts adds the restarts of a run, by unit.
-func (c *controlPlane) counts(restarts map[string]int, changes []plan.Change) {
-	for _, change := range changes {
-		if change.Action == "restart" || change.Action == "start" {
-			restarts[change.Subject]++
+// unitStarted is the id of what systemd writes to the journal for each unit that has begun: SD_MESSAGE_UNIT_STARTED in sd-messages.h.
+const unitStarted = "39f53479d3a045ac8e11786248231fbf"
+
+// begun is how often each component has begun so far, on all hosts together.
+func (c *controlPlane) begun() map[string]int {
+	c.t.Helper()
+	begun := map[string]int{}
+	if c.machines != nil {
+		for _, n := range c.spec.Hosts {
+			for _, unit := range strings.Fields(c.machines.ssh(n.Name, "journalctl", "--quiet", "--output=cat", "--output-fields=UNIT", "MESSAGE_ID="+unitStarted)) {
+				begun[unit]++
+			}
+		}
+		return begun
+	}
+	for _, row := range c.Status() {
+		if slices.Contains(components, row.Unit) {
+			begun[row.Unit] += strings.Count(c.log(row.Host, row.Unit), "systemd: "+row.Unit+": started\n")
 		}
 	}
+	return begun
+}
+
+// more is which components have begun since, and how often.
+func more(before, after map[string]int) string {
+	var out []string
+	for _, unit := range components {
+		if n := after[unit] - before[unit]; n > 0 {
+			out = append(out, fmt.Sprintf("%s %d", strings.TrimSuffix(unit, ".service"), n))
+		}
+	}
+	return cmp.Or(strings.Join(out, ", "), "none")
 }
 
 // keepStoredValue looks at a Secret in etcd: it is written anew, and can be read.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +21,8 @@ type Options struct {
 	Kubeconfig string
 	// Clients is how many there are of each kind: 3. Watches is how many watch, where that is another number.
 	Clients, Watches int
+	// Besides is what clients do besides reading, writing and watching: secret, token, metrics, as the package says.
+	Besides []string
 	// Namespace is where they work, made where it is missing: load.
 	Namespace string
 	// Pause is between two requests of a client: 20ms.
@@ -87,10 +90,16 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	if err := makeNamespace(ctx, core, o.Namespace); err != nil {
 		return nil, err
 	}
+	if err := l.awaitAccount(ctx, core); err != nil {
+		return nil, err
+	}
 	var working, watching context.Context
 	working, l.work.stop = context.WithCancel(ctx)
 	watching, l.watch.stop = context.WithCancel(ctx)
 	for _, k := range kinds {
+		if k.besides && !slices.Contains(o.Besides, k.name) {
+			continue
+		}
 		clients := o.Clients
 		if k.watches {
 			clients = o.Watches
@@ -127,6 +136,9 @@ func (l *Load) set(ctx context.Context, g *group, k kind, name string) error {
 		return err
 	}
 	w.core = core
+	if w.beside, err = l.client(name+"-beside", l.tally.counted(name)); err != nil {
+		return err
+	}
 	l.workers = append(l.workers, w)
 	g.running.Go(func() { w.work(ctx) })
 	return nil

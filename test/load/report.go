@@ -10,7 +10,7 @@ import (
 
 // Report is what a load has seen.
 type Report struct {
-	// Requests is all that were sent, Kinds the same by what the client did: read, write, slow, watch.
+	// Requests is all that were sent, Kinds the same by what the client did, which is the name of a kind.
 	Requests int
 	Kinds    map[string]int
 	// Took is how long the load lasted.
@@ -75,8 +75,8 @@ const shown = 20
 // String is for people: the sums, and the first failures of each sort.
 func (r Report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d requests in %s (%d reads, %d writes, %d slow writes, %d watches): %d failed, %d writes lost, %d missed by watchers, %d watches cut short; longest gap %s (%s at %s)",
-		r.Requests, r.Took.Round(time.Second), r.Kinds["read"], r.Kinds["write"], r.Kinds["slow"], r.Kinds["watch"],
+	fmt.Fprintf(&b, "%d requests in %s (%s): %d failed, %d writes lost, %d missed by watchers, %d watches cut short; longest gap %s (%s at %s)",
+		r.Requests, r.Took.Round(time.Second), r.kinds(),
 		len(r.Failures), len(r.Lost), len(r.Missed), len(r.CutShort), r.LongestGap.Length.Round(time.Millisecond), r.LongestGap.Client, r.LongestGap.At.Format(clock))
 	for _, some := range [][]Failure{r.Failures, r.CutShort} {
 		for _, f := range some[:min(len(some), shown)] {
@@ -89,6 +89,17 @@ func (r Report) String() string {
 		}
 	}
 	return b.String()
+}
+
+// kinds is how many requests clients of each kind have made.
+func (r Report) kinds() string {
+	var out []string
+	for _, k := range kinds {
+		if n := r.Kinds[k.name]; n > 0 {
+			out = append(out, fmt.Sprintf("%s %d", k.name, n))
+		}
+	}
+	return strings.Join(out, ", ")
 }
 
 const clock = "15:04:05.000"

@@ -24,12 +24,17 @@ type kind struct {
 	watches bool
 	// gaps: the time between two of its answers says how long the API was away.
 	gaps bool
+	// besides: it is part of a load only where Options name it.
+	besides bool
 }
 
 var kinds = []kind{
 	{name: "read", do: (*worker).read, gaps: true},
 	{name: "write", do: (*worker).write, gaps: true},
 	{name: "slow", do: (*worker).slow},
+	{name: "secret", do: (*worker).secret, besides: true},
+	{name: "token", do: (*worker).token, besides: true},
+	{name: "metrics", do: (*worker).metrics, besides: true},
 	{name: "watch", do: (*worker).watch, watches: true},
 }
 
@@ -39,7 +44,9 @@ type worker struct {
 	kind    kind
 	options Options
 	core    client.CoreV1Interface
-	tally   *tally
+	// beside has connections of its own: they may lead to another API server.
+	beside client.CoreV1Interface
+	tally  *tally
 	// written is every acknowledged write, in order.
 	written []write
 	watched watched
