@@ -26,6 +26,23 @@ func TestBroughtRootIsUsedAndKept(t *testing.T) {
 	opensslVerifies(t, s)
 }
 
+func TestABundleWithOneCertificateTwiceLacksTheOther(t *testing.T) {
+	s := open(t, systemv())
+	newCA(t, "Issuing", newCA(t, "Corp Root", nil, nil), nil).drop(t, s, Kubernetes)
+	issueAll(t, s, noon)
+	const file = "pki/ca-bundle.crt"
+	want := readFileOf(t, s, file)
+	bundle, err := parseCertificates(want)
+	if err != nil {
+		t.Fatal(err)
+	}
+	put(t, s, file, encodeCertificates(bundle[1], bundle[1]))
+	issueAll(t, s, noon)
+	if !cmp.Equal(readFileOf(t, s, file), want) {
+		t.Error("it is not written anew")
+	}
+}
+
 func TestBroughtIntermediateSignsBeforeItsRoot(t *testing.T) {
 	s := open(t, systemv())
 	ca := newCA(t, "Issuing", newCA(t, "Policy", newCA(t, "Corp Root", nil, nil), nil), nil)

@@ -195,7 +195,7 @@ func (p *planner) decideBundle(a *planned) error {
 // holds reports whether a bundle is these certificates, in whatever order: another one alone is not worth a delivery.
 func holds(bundle []byte, accepted []*x509.Certificate) bool {
 	have, err := parseCertificates(bundle)
-	return err == nil && len(have) == len(accepted) && !slices.ContainsFunc(have, func(c *x509.Certificate) bool { return !slices.ContainsFunc(accepted, c.Equal) })
+	return err == nil && len(have) == len(accepted) && !slices.ContainsFunc(accepted, func(c *x509.Certificate) bool { return !slices.ContainsFunc(have, c.Equal) })
 }
 
 // strangers reports whether a bundle holds certificates, and none whose key is still to be accepted. One that was renewed with its key is
