@@ -3,7 +3,6 @@ package plan
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"path"
 	"slices"
@@ -122,18 +121,19 @@ func (e *Env) planRenewal(ctx context.Context, renewal pki.Renewal) (Action, err
 	unsigned := pki.Unsigned(decisions)
 	decisions = slices.DeleteFunc(decisions, func(d pki.Decision) bool { return !d.Changes() })
 	issue := e.certificates(e.store(), decisions)
-	late, err := e.undelivered(ctx) // with something due, a host that cannot be asked is an error when that is brought to it
+	left, err := e.backlog(ctx) // with something due, a host that cannot be asked is an error when that is brought to it
 	copies := e.uncopied()
 	if issue.Do == nil {
-		behind := len(late)+len(copies) > 0
+		behind := left.cutOff || len(left.late)+len(copies) > 0
 		if err == nil && !behind {
 			behind, err = e.unapplied(ctx)
 		}
-		if err != nil || !behind {
-			if len(unsigned) > 0 {
-				return Action{Report: Report{Problems: unsigned}}, err
-			}
-			return Action{Report: Report{Notes: []string{nothingDue(renewal)}}}, err
+		if err != nil {
+			return Action{Report: Report{Problems: unsigned}}, err
+		}
+		if !behind {
+			report, err := e.nothingToBring(ctx, renewal, unsigned)
+			return Action{Report: report, Locked: left.locked}, err
 		}
 		issue.Report.Notes = []string{"certificates that were renewed before have not come to everybody"}
 		issue.Do = func(context.Context) (Report, error) { return Report{}, nil }
@@ -153,7 +153,7 @@ func (e *Env) planRenewal(ctx context.Context, renewal pki.Renewal) (Action, err
 		return Action{}, err
 	}
 	issue.Report.Problems = unsigned
-	e.deliveryRows(&issue.Report, e.renews(renewed{late: late, copies: copies}, decisions))
+	e.deliveryRows(&issue.Report, e.renews(renewed{late: left.late, copies: copies}, decisions))
 	return Action{Report: issue.Report, Do: func(ctx context.Context) (Report, error) {
 		total, err := issue.Do(ctx)
 		if err == nil {
@@ -161,6 +161,15 @@ func (e *Env) planRenewal(ctx context.Context, renewal pki.Renewal) (Action, err
 		}
 		return total, err
 	}}, nil
+}
+
+// nothingToBring is the report of a run that finds every file as it should be. That all is well it says only where servers show so.
+func (e *Env) nothingToBring(ctx context.Context, renewal pki.Renewal, unsigned cluster.Problems) (Report, error) {
+	unreloaded, err := e.unreloaded(ctx)
+	if problems := slices.Concat(unsigned, unreloaded); err != nil || len(problems) > 0 {
+		return Report{Problems: problems}, err
+	}
+	return Report{Notes: []string{nothingDue(renewal)}}, nil
 }
 
 // bring has everybody use what was renewed. compared: the rest of the spec has been held against the hosts.
@@ -186,6 +195,11 @@ func (e *Env) bring(ctx context.Context, total *Report, compared bool) error {
 	if err == nil {
 		err = e.awaitAddOns(ctx)
 	}
+	if err != nil {
+		return err
+	}
+	unreloaded, err := e.unreloaded(ctx)
+	total.Problems = append(total.Problems, unreloaded...)
 	return err
 }
 
@@ -218,94 +232,6 @@ func span(d time.Duration) string {
 		return cluster.Count(int(d/day), "day")
 	}
 	return d.String()
-}
-
-// undelivered is the certificates of which a host holds another than pki/, by host: a run before may have been cut off, or somebody has issued
-// or imported one by hand. What was rendered may be as old as what the host holds.
-func (e *Env) undelivered(ctx context.Context) (map[string][]string, error) {
-	store, behind := e.store(), make([][]string, len(e.Spec.Hosts))
-	err := remote.ForIndex(ctx, len(e.Spec.Hosts), e.Spec.SSH.Parallel, func(ctx context.Context, i int) error {
-		node := e.Spec.Hosts[i]
-		if !e.chosen(node.Name) {
-			return nil
-		}
-		if tree, _, err := artifact.LoadTree(e.Work, node.Name); err != nil || len(tree.Files) == 0 {
-			return err // without files it has never been given anything
-		}
-		want, err := certificatesFor(e.Spec, store, node)
-		if err != nil {
-			return err
-		}
-		conn, err := e.connect(ctx, node)
-		if err != nil {
-			return err
-		}
-		state, err := conn.Look(ctx, remote.Query{Paths: slices.Collect(maps.Keys(want))})
-		for file, sum := range want {
-			if state.Paths[file].SHA256 != sum {
-				behind[i] = append(behind[i], file)
-			}
-		}
-		return err
-	})
-	late := map[string][]string{}
-	for i, files := range behind {
-		if len(files) > 0 {
-			late[e.Spec.Hosts[i].Name] = files
-		}
-	}
-	return late, err
-}
-
-// certificatesFor is the digests of what a host is to hold of the certificates in pki/, by its path there.
-func certificatesFor(spec *cluster.Spec, store *pki.Store, node cluster.Node) (map[string]string, error) {
-	want := map[string]string{}
-	for _, c := range render.On(spec, node) {
-		files, err := store.Files(node, c.Name)
-		if err != nil {
-			return nil, err
-		}
-		for _, f := range files {
-			if path.Ext(f.Path) != ".crt" {
-				continue
-			}
-			if want[f.Path], err = f.Content.SHA256(); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return want, nil
-}
-
-// unapplied reports whether an add-on serves with another certificate than the work directory has: the same may have happened just
-// before the end. Where no API server is ready nobody can tell, and that is not what this run is for.
-func (e *Env) unapplied(ctx context.Context) (bool, error) {
-	secrets, err := e.ofSets(func(set manifests.Set) ([]manifests.Object, error) { return set.Secrets(e.Spec, e.store()) })
-	if err != nil || len(secrets) == 0 {
-		return false, err
-	}
-	client, _ := e.apiServer(ctx)
-	if client == nil {
-		return false, nil
-	}
-	for _, s := range secrets {
-		if change, err := client.Compare(ctx, s); change != nil || err != nil {
-			return true, err
-		}
-	}
-	return false, nil
-}
-
-// uncopied is the kubeconfigs of the work directory that hold another certificate than pki/: they were not ours to replace, or a run before has
-// not come that far.
-func (e *Env) uncopied() []string {
-	var files []string
-	for _, c := range e.chosenCertificates(e.certificatesOfPeople()) {
-		if c.State == pki.StateWrong {
-			files = append(files, c.File)
-		}
-	}
-	return files
 }
 
 // refuseOtherChanges is for edits of cluster.yaml that nobody has applied: they would go out at night, under the name of a renewal. Where

@@ -118,6 +118,9 @@ func endpoint(node cluster.Node, r artifact.Read) string {
 	return ""
 }
 
+// errServesNothing is for a server that shows no certificate at all.
+var errServesNothing = errors.New("serves nothing")
+
 // servesFile is nil when the first certificate of a file is what is served at an address.
 func servesFile(ctx context.Context, from remote.Conn, address string, f artifact.File) error {
 	if address == "" {
@@ -130,7 +133,7 @@ func servesFile(ctx context.Context, from remote.Conn, address string, f artifac
 	got, err := servedLeaf(ctx, from, address)
 	switch {
 	case err != nil:
-		return fmt.Errorf("serves nothing at %s: %w", address, err)
+		return fmt.Errorf("%w at %s: %w", errServesNothing, address, err)
 	case !got.Equal(want):
 		return fmt.Errorf("serves at %s the certificate with serial %x, and %s holds %x", address, got.SerialNumber, f.Path, want.SerialNumber)
 	}

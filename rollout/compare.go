@@ -52,7 +52,7 @@ func (w Want) query() remote.Query {
 	for _, f := range w.owable() {
 		q.Paths = append(q.Paths, f.Path)
 	}
-	q.Paths = append(append(q.Paths, unfinishedDir, LockPath, remote.LockDir(LockPath)), w.Watch...)
+	q.Paths = append(append(q.Paths, UnfinishedDir, LockPath, remote.LockDir(LockPath)), w.Watch...)
 	for _, dir := range w.ground() {
 		if !slices.Contains(q.Paths, dir) {
 			q.Paths = append(q.Paths, dir)
@@ -105,8 +105,8 @@ func (c *Change) addUnfinished() {
 		verb, reason = Delete, "what it keeps is put back"
 	}
 	c.Files = append(c.Files, FileChange{
-		Path: unfinishedDir, Verb: verb, Reason: reason,
-		File: artifact.File{Path: unfinishedDir, Mode: fs.ModeDir | 0o700, Component: deliveredComponent},
+		Path: UnfinishedDir, Verb: verb, Reason: reason,
+		File: artifact.File{Path: UnfinishedDir, Mode: fs.ModeDir | 0o700, Component: deliveredComponent},
 	})
 }
 

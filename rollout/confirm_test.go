@@ -39,7 +39,7 @@ func TestNoMoveIsMadeOnAHostWhoseLockIsBroken(t *testing.T) {
 			l := broken(t)
 			r := rolling{
 				Roller:  Roller{Parallel: 1, Locks: l, Conns: map[string]remote.Changer{"m1": taken{}}, Tell: func(string, string, string) {}},
-				ready:   map[string]Ready{"m1": {Host: Host{Conn: taken{}}, kept: &keeping{dir: unfinishedDir}}},
+				ready:   map[string]Ready{"m1": {Host: Host{Conn: taken{}}, kept: &keeping{dir: UnfinishedDir}}},
 				confirm: l.Confirm,
 			}
 			err := r.move(t.Context(), one("m1", verb, "kube-apiserver.service", ""))

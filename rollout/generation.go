@@ -21,9 +21,9 @@ const GenerationsDir = "/var/lib/hardway/generations"
 // has succeeded. A run makes one for each of its commits, and is kept whole or not at all.
 const KeptRuns = 5
 
-// unfinishedDir is the generation of a commit that has begun and not ended. The name is the marker: it is taken away by one
+// UnfinishedDir is the generation of a commit that has begun and not ended. The name is the marker: it is taken away by one
 // rename.
-const unfinishedDir = GenerationsDir + "/unfinished"
+const UnfinishedDir = GenerationsDir + "/unfinished"
 
 // recordName is the file in a generation that says what the others are.
 const recordName = "record.json"
@@ -125,7 +125,7 @@ func Generations(ctx context.Context, host remote.Looker) ([]Generation, error) 
 }
 
 // Unfinished reports whether the change it was made for was cut off.
-func (g Generation) Unfinished() bool { return g.dir == unfinishedDir }
+func (g Generation) Unfinished() bool { return g.dir == UnfinishedDir }
 
 func (g Generation) encode() ([]byte, error) {
 	data, err := json.MarshalIndent(struct {

@@ -39,7 +39,7 @@ func (h Ready) keep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k := remote.Keeping{Dir: unfinishedDir, Files: map[string]string{}, RecordName: recordName, Record: record}
+	k := remote.Keeping{Dir: UnfinishedDir, Files: map[string]string{}, RecordName: recordName, Record: record}
 	for _, f := range g.Files {
 		if f.File != "" {
 			k.Files[f.Path] = f.File
@@ -49,7 +49,7 @@ func (h Ready) keep(ctx context.Context) error {
 		// Nothing was replaced yet, and what is kept may not be whole: there is nothing to put back.
 		return err
 	}
-	h.kept.dir, h.kept.generation = unfinishedDir, g
+	h.kept.dir, h.kept.generation = UnfinishedDir, g
 	return nil
 }
 
@@ -59,22 +59,22 @@ func (h Ready) begun(ctx context.Context) (Generation, error) {
 	if !h.Change.cutOff() {
 		return Generation{}, nil
 	}
-	g, err := readGeneration(ctx, h.Conn, unfinishedDir)
+	g, err := readGeneration(ctx, h.Conn, UnfinishedDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return Generation{}, h.Conn.Sweep(ctx, []string{unfinishedDir})
+		return Generation{}, h.Conn.Sweep(ctx, []string{UnfinishedDir})
 	}
 	return g, err
 }
 
 // cutOff reports whether a commit on the host has begun and not ended.
-func (c Change) cutOff() bool { return c.State.Paths[unfinishedDir].Exists }
+func (c Change) cutOff() bool { return c.State.Paths[UnfinishedDir].Exists }
 
 // generation is what is kept already and what this commit replaces besides.
 func (h Ready) generation(began Generation) Generation {
 	run := h.Change.want.Run
 	g := Generation{
 		ID: generationID(run), Run: run.ID, At: run.At.UTC(), Who: run.Who, Command: run.Command, PutsBack: run.PutsBack,
-		Reason: summary(h.Part()), Continues: began.Continues, Files: began.Files, dir: unfinishedDir,
+		Reason: summary(h.Part()), Continues: began.Continues, Files: began.Files, dir: UnfinishedDir,
 	}
 	if began.Run != "" && began.Run != run.ID {
 		g.Continues = append(g.Continues, began.Run)
@@ -122,13 +122,13 @@ func (h Ready) finish(ctx context.Context) error {
 	}
 	var names []string
 	for _, e := range entries {
-		if e.Name != path.Base(unfinishedDir) {
+		if e.Name != path.Base(UnfinishedDir) {
 			names = append(names, e.Name)
 		}
 	}
 	g := h.kept.generation
 	h.kept.becomes = path.Join(GenerationsDir, after(names, g))
-	if err := h.Conn.Rename(ctx, unfinishedDir, h.kept.becomes); err != nil {
+	if err := h.Conn.Rename(ctx, UnfinishedDir, h.kept.becomes); err != nil {
 		return err
 	}
 	h.kept.dir = h.kept.becomes

@@ -213,7 +213,7 @@ func (l leaving) change(ctx context.Context, want Want) (Change, error) {
 	if err != nil {
 		return Change{}, err
 	}
-	c.Files = slices.DeleteFunc(c.Files, func(f FileChange) bool { return f.Path == DeliveredPath || f.Path == unfinishedDir })
+	c.Files = slices.DeleteFunc(c.Files, func(f FileChange) bool { return f.Path == DeliveredPath || f.Path == UnfinishedDir })
 	for i, f := range c.Files {
 		if f.Verb == Update || f.Verb == Create {
 			c.Files[i].Reason = "stood there before hardway came"

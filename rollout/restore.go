@@ -177,7 +177,7 @@ func (h Ready) PutBack(ctx context.Context) error {
 // reopen makes the generation the one of a commit that has not ended, wherever the commit has left it.
 func (h Ready) reopen(ctx context.Context) error {
 	dir := h.kept.dir
-	if dir == unfinishedDir && h.kept.becomes != "" {
+	if dir == UnfinishedDir && h.kept.becomes != "" {
 		state, err := h.Conn.Look(ctx, remote.Query{Paths: []string{h.kept.becomes}})
 		if err != nil {
 			return err
@@ -186,12 +186,12 @@ func (h Ready) reopen(ctx context.Context) error {
 			dir = h.kept.becomes
 		}
 	}
-	if dir != unfinishedDir {
-		if err := h.Conn.Rename(ctx, dir, unfinishedDir); err != nil {
+	if dir != UnfinishedDir {
+		if err := h.Conn.Rename(ctx, dir, UnfinishedDir); err != nil {
 			return err
 		}
 	}
-	h.kept.dir, h.kept.becomes, h.kept.generation.dir = unfinishedDir, "", unfinishedDir
+	h.kept.dir, h.kept.becomes, h.kept.generation.dir = UnfinishedDir, "", UnfinishedDir
 	return nil
 }
 

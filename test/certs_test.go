@@ -1,6 +1,11 @@
 package test
 
 import (
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +13,7 @@ import (
 	"testing"
 
 	"hardway/cluster"
+	"hardway/controlplane"
 )
 
 // TestCertificatesAreCheckedWhereTheyStand looks at hosts and servers: what is missing on one of them hides nothing else.
@@ -37,6 +43,22 @@ func TestCertificatesAreCheckedWhereTheyStand(t *testing.T) {
 		if !slices.ContainsFunc(found, func(p cluster.Problem) bool { return p.Host == "kmaster2" && p.Subject == file && p.Hint != "" }) {
 			t.Errorf("%s is missing on kmaster2, and found is %+v", file, found)
 		}
+	}
+}
+
+// A renewal that died when the last certificate stood has not seen what is served: the next one does.
+func TestARenewalWithNothingDueAsksServers(t *testing.T) {
+	t.Parallel()
+	r := rehearse(t)
+	r.up()
+	// No API server runs here: in its place stands somebody with a certificate of his own.
+	listener, err := net.Listen("tcp", controlplane.Ready(r.spec.Hosts[0]).Address)
+	must(t, err)
+	server := &httptest.Server{Listener: listener, Config: &http.Server{ErrorLog: log.New(io.Discard, "", 0)}}
+	server.StartTLS()
+	defer server.Close()
+	if got := r.exits(3, "rotate", "certs", "--unattended"); !strings.Contains(got.out, "kmaster1: kube-apiserver.service: serves at") {
+		t.Errorf("with another certificate on the wire it says:\n%s", got.out)
 	}
 }
 
