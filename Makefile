@@ -44,7 +44,7 @@ machines: ## whole clusters on machines: brought up, broken, mended, taken off a
 controlplane: ## the same Kubernetes without machines: API servers and etcd rolled, put back and brought back under load
 	$(MAKE) e2e E2E=^TestControlPlane
 
-rotations: ## everything that a cluster trusts, exchanged under load, each stage killed in its middle and run again
+rotations: ## everything that a cluster trusts, exchanged under load, each stage killed at every step and run again
 	$(MAKE) e2e E2E=^TestRotations
 
 kubernetes: ## build the real Kubernetes, etcd and add-ons that end-to-end tests run, once: minutes the first time

@@ -21,8 +21,10 @@ func (r *rehearsal) killedIn(times int, step, phase string, args ...string) bool
 	must(r.t, err)
 	must(r.t, run.Start())
 	defer func() { _ = run.Wait() }()
+	var last string
 	for lines := bufio.NewScanner(events); lines.Scan(); {
 		var e plan.Event
+		last = lines.Text()
 		if json.Unmarshal(lines.Bytes(), &e) != nil || e.Step != step || e.Phase != phase {
 			continue
 		}
@@ -31,5 +33,6 @@ func (r *rehearsal) killedIn(times int, step, phase string, args ...string) bool
 			return true
 		}
 	}
+	r.t.Logf("%v ended by itself, with %s", args, last)
 	return false
 }

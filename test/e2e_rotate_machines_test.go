@@ -12,35 +12,81 @@ import (
 	"hardway/artifact"
 	"hardway/controlplane"
 	"hardway/pki"
+	"hardway/plan"
+	"hardway/rollout"
 )
 
-// TestRotationsOnMachines exchanges everything that a cluster trusts where it has nodes and pods, too, each thing in one go. Deliveries are killed in
-// their middle; metrics come from a pod all the while.
+// TestRotationsOnMachines exchanges everything that a cluster trusts where it has nodes and pods, too, while clients use it and metrics come from a
+// pod. Each stage is killed between all of its steps and in the middle of its delivery, and run again. One of them alone:
+//
+//	make e2e E2E=TestRotationsOnMachines/etcd
 func TestRotationsOnMachines(t *testing.T) {
 	m := withMachines(t, "6")
 	m.exits(0, "up")
 	c := &controlPlane{rehearsal: m.rehearsal, machines: m}
 	usageIsKnown(t, c)
-	inDelivery := []kill{inDelivery}
+	tokens := stagesOf("service-account")
+	tokens[2] = append(tokens[2], "--revoke-tokens")
 	seenByClients(t, func(rows *tabwriter.Writer) {
+		m.inTurn(
+			step{"leaves", func(t *testing.T) { c.renewsKilledEverywhere(t, rows) }},
+			step{"a key that nobody has heard of is taken back", c.takesAnUnheardKeyBack},
+		)
 		for _, r := range []rotated{
-			{"leaves", [][]string{{"rotate", "certs", "--within", "8760h"}}, nil, inDelivery, nil},
-			{"front-proxy", [][]string{{"rotate", "ca", "front-proxy"}}, keepTold, inDelivery, nil},
-			{"etcd", [][]string{{"rotate", "ca", "etcd", "--yes"}}, keepEtcdClient, inDelivery, nil},
-			{"encryption key", [][]string{{"rotate", "encryption-key"}}, keepStoredValue, inDelivery, nil},
-			{"service-account", [][]string{{"rotate", "service-account"}, {"rotate", "service-account", "--stage", "finish", "--revoke-tokens"}}, keepToken, inDelivery, nil},
+			{"front-proxy", stagesOf("ca", "front-proxy"), keepTold, nil},
+			{"etcd", stagesOf("ca", "etcd"), keepEtcdClient, nil},
+			{"encryption-key", stagesOf("encryption-key"), keepStoredValue, nil},
+			{"service-account", tokens, keepTokens, nil},
+			{"kubernetes", stagesOf("ca", "kubernetes"), keepAdmin, nil},
 		} {
-			c.rotates(t, r, rows)
-			c.kubeletsAreMet(t)
+			m.inTurn(step{r.name, func(t *testing.T) {
+				c.rotates(t, r, rows)
+				c.kubeletsAreMet(t)
+			}})
 		}
-		c.exchangesWhomPodsTrust(t, rows)
+		m.inTurn(step{"people and pods are waited for", func(t *testing.T) { c.exchangesWhomPodsTrust(t, rows) }})
 	})
-	began := time.Now()
-	c.exits(0, "rotate", "ca", "kubernetes", "--yes", "--restart-workloads")
-	measured.add(t, "`rotate ca kubernetes` in one go, while nobody else has work for this machine, took", time.Since(began).Round(time.Second).String())
+	m.inTurn(step{"in one go", c.rotatesInOneGo})
+}
+
+// rotatesInOneGo says how long it takes while nobody else has work for this machine.
+func (c *controlPlane) rotatesInOneGo(t *testing.T) {
+	for _, command := range []string{"rotate certs --within 8760h", "rotate ca kubernetes --yes --restart-workloads"} {
+		began := time.Now()
+		c.exits(0, strings.Fields(command)...)
+		measured.add(t, "`"+command+"` without load took", time.Since(began).Round(100*time.Millisecond).String())
+	}
 	c.nothingIsDue(t)
 	nodesAreReady(t, c)
 	usageIsKnown(t, c)
+}
+
+// renewsKilledEverywhere kills one renewal of every leaf after the other. What finishes each is the run of a schedule, for which nothing is due any more.
+func (c *controlPlane) renewsKilledEverywhere(t *testing.T, rows *tabwriter.Writer) {
+	renew := []string{"rotate", "certs", "--within", "8760h"}
+	kills := boundaries([]string{"encryption-config", "render all", "apply all", "kubeconfig all", "apply manifests"})
+	c.unnoticed(t, strings.Join(renew, " "), enoughRequests, nil, rows, func() { c.exits(0, renew...) })
+	c.kubeletsAreMet(t)
+	c.unnoticed(t, strings.Join(renew, " "), enoughRequests, kills, rows, func() {
+		for _, k := range kills {
+			c.killedAt(t, k, renew)
+			c.exits(0, "rotate", "certs", "--unattended")
+			c.exits(0, "certs", "check", "--live")
+			c.exits(0, "diff")
+			c.machines.ssh("kmaster1", "test ! -e "+rollout.LockPath)
+		}
+	})
+	measured.add(t, "a renewal was killed, and finished by the next run, at", lines(kills))
+	c.exits(0, "verify")
+	c.kubeletsAreMet(t)
+}
+
+// takesAnUnheardKeyBack: no API server has heard of the next encryption key yet, and none is waited for.
+func (c *controlPlane) takesAnUnheardKeyBack(t *testing.T) {
+	c.killedAt(t, kill{1, "apply all", plan.PhaseBegin}, stagesOf("encryption-key")[0])
+	if got := c.exits(0, "rotate", "encryption-key", "--undo"); !strings.Contains(got.out, "now: no rotation is under way") {
+		t.Errorf("what was cut off is not taken back:\n%s", got.out)
+	}
 }
 
 // kubeletsAreMet holds that no API server turns away who first needs a kubelet: it has shown its new certificate already.
