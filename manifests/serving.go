@@ -22,6 +22,8 @@ type Server struct {
 	Node, Address string
 }
 
+func (s Server) String() string { return "pod/" + s.Pod + " in " + s.Namespace }
+
 // Servers is what serves with a certificate of this Secret, of pods that are ready.
 func (c *Client) Servers(ctx context.Context, with pki.Secret) ([]Server, error) {
 	list, err := c.objects.Resource(podResource).Namespace(with.Namespace).List(ctx, meta.ListOptions{})

@@ -39,7 +39,8 @@ func (e *Env) seenCertificates(ctx context.Context) ([]pki.Certificate, cluster.
 	return append(slices.Concat(rows...), added...), append(cluster.ProblemsOf(err), cluster.ProblemsOf(failed)...)
 }
 
-// certificatesOfAddOns is those in the cluster's Secrets. Where no API server is ready nobody can tell: that is for `verify` to say.
+// certificatesOfAddOns is those in the cluster's Secrets, and what pods show that have not read theirs yet. Where no API server is ready nobody
+// can tell: that is for `verify` to say.
 func (e *Env) certificatesOfAddOns(ctx context.Context) ([]pki.Certificate, error) {
 	client, _ := e.apiServer(ctx)
 	if client == nil {
@@ -59,6 +60,13 @@ func (e *Env) certificatesOfAddOns(ctx context.Context) ([]pki.Certificate, erro
 			return rows, fmt.Errorf("%s: %w", r.Secret, err)
 		}
 		rows = append(rows, e.store().Judge(pki.Sighting{ID: r.ID(), Where: r.Secret.String(), Cert: held}, e.Now()))
+		late, err := e.servingOthers(ctx, client, r.Secret, held)
+		if err != nil {
+			return rows, err
+		}
+		for _, s := range late {
+			rows = append(rows, e.store().Judge(pki.Sighting{ID: r.ID(), Where: s.String() + " at " + s.Address, Cert: s.shown, Behind: held}, e.Now()))
+		}
 	}
 	return rows, nil
 }

@@ -139,7 +139,7 @@ func certificatesFor(spec *cluster.Spec, store *pki.Store, node cluster.Node) ([
 	return want, nil
 }
 
-// unapplied reports whether an add-on serves with another certificate than the work directory has: the same may have happened just
+// unapplied reports whether an add-on serves with another certificate than the work directory has: a run may have been cut off just
 // before the end. Where no API server is ready nobody can tell, and that is not what this run is for.
 func (e *Env) unapplied(ctx context.Context) (bool, error) {
 	secrets, err := e.ofSets(func(set manifests.Set) ([]manifests.Object, error) { return set.Secrets(e.Spec, e.store()) })
@@ -155,7 +155,8 @@ func (e *Env) unapplied(ctx context.Context) (bool, error) {
 			return true, err
 		}
 	}
-	return false, nil
+	late, err := e.servingLate(ctx, client)
+	return len(late) > 0, err
 }
 
 // uncopied is the kubeconfigs of the work directory that hold another certificate than pki/: they were not ours to replace, or a run before has

@@ -287,7 +287,17 @@ func TestAStageWaitsForServersInsideTheCluster(t *testing.T) {
 		t.Errorf("it serves what it should, and is told %v", err)
 	}
 	env.issueAnew(t, pki.Kubernetes)
+	renewed, err := env.store().Client("metrics-server")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lists["/api/v1/namespaces/kube-system/secrets/"+pki.MetricsServerSecret.Name] = core.Secret{
+		TypeMeta: meta.TypeMeta{APIVersion: "v1", Kind: "Secret"}, Data: map[string][]byte{core.TLSCertKey: renewed.Cert},
+	}
 	hosts.apiServer(t, env, time.Now(), lists)
+	if rows, err := env.certificatesOfAddOns(t.Context()); err != nil || len(rows) != 2 || rows[1].State != pki.StateUnreloaded || len(hosts.patched) > 0 {
+		t.Errorf("a check finds %+v (%v), and patches %d objects", rows, err, len(hosts.patched))
+	}
 	if err := env.awaitAddOns(t.Context()); !strings.Contains(says(err), "kworker1: pod/metrics-server-1 in kube-system: does not serve its renewed certificate yet") {
 		t.Errorf("it says %v", err)
 	}
